@@ -10,6 +10,11 @@ export const proxyCommand: Command = defineCommand({
   summary: "Forward Deno.openKv(url) to a cluster, with failover",
   flags: [
     { name: "listen", value: "ADDRESS", summary: `address and port (default ${LISTEN_DEFAULT})` },
+    {
+      name: "allow-unauthenticated",
+      value: "HOSTS",
+      summary: "forward without tokens beyond loopback, under these host names, or * for all",
+    },
   ],
   details: [
     `Run it next to a program that opens http://${LISTEN_DEFAULT}, or /deno/NAME below it. When a ` +
@@ -17,6 +22,8 @@ export const proxyCommand: Command = defineCommand({
     "The proxy forwards the program's token, and has no token of its own. Its --timeout is 30s " +
     "by default. After that time the program retries, unless a write may have been applied: then " +
     "it gets an error.",
+    "A proxy that other machines can reach requires tokens, and a cluster that checks them, " +
+    "unless it has --allow-unauthenticated.",
   ],
   examples: [
     { line: "raftkv proxy", meaning: "Serve the cluster on this machine at port 8000" },

@@ -15,6 +15,8 @@ import { systemHost } from "../host/system_host.ts";
 import { ByteBudget as ClockedBudget } from "../flow/mod.ts";
 
 export { isLoopback, parseListenAddress, urlOfAddress } from "../config/listen_address.ts";
+export { ALLOW_UNAUTHENTICATED_SETTING, ANY_HOST } from "../config/open_access.ts";
+export { Origins };
 export type { HttpRequest, HttpResponse } from "./message.ts";
 export { SMALL_REQUEST_BYTES } from "../flow/limits.ts";
 

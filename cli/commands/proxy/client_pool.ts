@@ -3,7 +3,7 @@
 import type { KvConnectClient } from "@raftkv/client/kv-connect";
 
 /** Creates a client with a token, or with none. */
-export type ClientFactory = (token: string | undefined) => KvConnectClient;
+type ClientFactory = (token: string | undefined) => KvConnectClient;
 
 /** The number of clients beyond which those without a request are closed. */
 export const CLIENTS_KEPT: number = 64;

@@ -16,6 +16,7 @@ import {
 import { lateFailureOf, type MessageCodec, SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
 import { reasonOf } from "../../failures.ts";
 import type { ClientPool } from "./client_pool.ts";
+import type { TokenRequirement } from "./token_requirement.ts";
 
 const STOPPING_MESSAGE = "The proxy is stopping.";
 /**
@@ -28,13 +29,22 @@ const PENDING_LARGE_REQUEST_BYTES_MAX = 33_554_432;
 export class Forwarder {
   readonly #clients: ClientPool;
   readonly #onUnavailable: (reason: string) => void;
+  readonly #requirement: TokenRequirement | null;
   readonly #pending = new Set<Promise<HttpResponse>>();
   /** Half of the limit, because a budget queues as many bytes as it admits. */
   readonly #budget = new ByteBudget(PENDING_LARGE_REQUEST_BYTES_MAX / 2);
   #isClosing = false;
 
-  /** @param onUnavailable Receives the reason of a timeout, and of a failure that the program cannot be told. */
-  constructor(clients: ClientPool, onUnavailable: (reason: string) => void) {
+  /**
+   * @param onUnavailable Receives the reason of a timeout, and of a failure that the program cannot be told.
+   * @param requirement Null if only this machine can reach the proxy.
+   */
+  constructor(
+    clients: ClientPool,
+    onUnavailable: (reason: string) => void,
+    requirement: TokenRequirement | null = null,
+  ) {
+    this.#requirement = requirement;
     this.#clients = clients;
     this.#onUnavailable = onUnavailable;
   }
@@ -80,6 +90,9 @@ export class Forwarder {
     const { operation, database, token } = route;
     // Copy the body, because retries may outlast the listener's buffer.
     const message = new Uint8Array(body);
+    if (this.#requirement !== null) {
+      await this.#requirement.check({ token, host: headers.get("host") ?? null });
+    }
     if (operation === "watch") return okResponse("octet-stream", await this.#watch(route, message));
     using held = this.#clients.acquire(token);
     switch (operation) {

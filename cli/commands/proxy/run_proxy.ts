@@ -1,8 +1,15 @@
 // Starts `raftkv proxy` from its flags, and runs it until it is stopped.
 
+import { connect, type ConnectOptions, type TokenSource } from "@raftkv/client";
 import { KvConnectClient } from "@raftkv/client/kv-connect";
 import { LogThrottle } from "@raftkv/core/reminder";
-import { isLoopback, listenPlain, parseListenAddress, urlOfAddress } from "@raftkv/server/listener";
+import {
+  ALLOW_UNAUTHENTICATED_SETTING,
+  isLoopback,
+  listenPlain,
+  parseListenAddress,
+  urlOfAddress,
+} from "@raftkv/server/listener";
 import { clientTransport } from "../../connect/client_transport.ts";
 import type { Invocation } from "../../command.ts";
 import { endpointsOf } from "../../connect/connection.ts";
@@ -11,8 +18,9 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError, withTypeErrorsAsUsage } from "../../failures.ts";
 import { listenForStop, waitForAnyAbort } from "../../stop_signal.ts";
 import { parseDurationMsFlag } from "../../parse/units.ts";
-import { type ClientFactory, ClientPool } from "./client_pool.ts";
+import { ClientPool } from "./client_pool.ts";
 import { Forwarder } from "./forwarder.ts";
+import { isClusterOpen, OPEN_CLUSTER_REASON, TokenRequirement } from "./token_requirement.ts";
 
 /**
  * The default timeout, long enough for a cluster to restart. After it, a write with an unknown
@@ -24,13 +32,18 @@ const TIMEOUT_MS_DEFAULT = 30_000;
  * seconds.
  */
 const DRAIN_MS_MAX = 5_000;
+/** How long a starting proxy waits to learn whether its cluster has authentication. */
+const START_CHECK_TIMEOUT_MS = 1_000;
 
 /**
  * Runs the proxy at the address `listen` until the process is asked to stop.
  *
- * @throws {UsageError} if a flag is wrong
+ * @throws {UsageError} if a flag is wrong, or the proxy would expose a cluster without authentication
  */
-export async function runProxy(invocation: Invocation, listen: string): Promise<ExitCode> {
+export async function runProxy(
+  invocation: Invocation<never, "allow-unauthenticated">,
+  listen: string,
+): Promise<ExitCode> {
   const { flags, context, output } = invocation;
   const address = parseListenAddress(listen, "127.0.0.1");
   if (address === null) {
@@ -39,11 +52,23 @@ export async function runProxy(invocation: Invocation, listen: string): Promise<
   if (flags.get("token-file") !== undefined) {
     throw new UsageError("Cannot use --token-file: Give the program DENO_KV_ACCESS_TOKEN");
   }
+  const openHosts = parseOpenHosts(flags.get("allow-unauthenticated"));
   const note = createThrottledNotePrinter(invocation);
-  const open = createClientFactory(invocation, note);
-  // Open a client now, so that an invalid endpoint fails the command rather than each request.
-  await withTypeErrorsAsUsage(() => open(undefined)).close();
-  const forwarder = new Forwarder(new ClientPool(open), note);
+  const optionsFor = clientOptionsByToken(invocation, note);
+  // On loopback too, so that an invalid endpoint fails the command rather than each request.
+  await using anonymous = withTypeErrorsAsUsage(() =>
+    connect({ ...optionsFor(undefined), discover: false })
+  );
+  const isExposed = !isLoopback(address.host);
+  // If the cluster is down, the proxy starts, and its requirement finds out later.
+  const exposesOpenCluster = isExposed && openHosts === undefined &&
+    await isClusterOpen(anonymous.auth, { timeoutMs: START_CHECK_TIMEOUT_MS }).catch(() => false);
+  if (exposesOpenCluster) throw new UsageError(`--listen: ${OPEN_CLUSTER_REASON}`);
+  const forwarder = new Forwarder(
+    new ClientPool((token) => new KvConnectClient(optionsFor(token))),
+    note,
+    isExposed ? new TokenRequirement(anonymous.auth, { openHosts }) : null,
+  );
   using stop = listenForStop(context);
   const listener = listenPlain(address, (request) => forwarder.handle(request));
   try {
@@ -55,7 +80,7 @@ export async function runProxy(invocation: Invocation, listen: string): Promise<
       json: { url, endpoints },
       text: `forwarding ${url} to ${endpoints.join(", ")}`,
     }).catch(() => {});
-    if (!isLoopback(address.host)) {
+    if (isExposed) {
       await output.note("other machines can reach the databases through this port, without TLS");
     }
     await waitForAnyAbort(stop.signal);
@@ -66,7 +91,17 @@ export async function runProxy(invocation: Invocation, listen: string): Promise<
   return EXIT.ok;
 }
 
-function createClientFactory(invocation: Invocation, note: (text: string) => void): ClientFactory {
+function parseOpenHosts(text: string | undefined): readonly string[] | undefined {
+  const { parse, expected } = ALLOW_UNAUTHENTICATED_SETTING;
+  const hosts = text === undefined ? undefined : parse(text);
+  if (hosts !== null) return hosts;
+  throw new UsageError(`Cannot read --allow-unauthenticated: Expected ${expected}: "${text}"`);
+}
+
+function clientOptionsByToken(
+  invocation: Invocation,
+  note: (text: string) => void,
+): (token: string | undefined) => ConnectOptions<TokenSource> {
   const endpoints = endpointsOf(invocation);
   const timeoutMs = parseDurationMsFlag(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const { tls } = credentialsOf(invocation);
@@ -79,7 +114,7 @@ function createClientFactory(invocation: Invocation, note: (text: string) => voi
       onAllRefused: () => note(`no node is running at ${endpoints.join(", ")}`),
       onHint: () => {},
     });
-    return new KvConnectClient({ endpoints, timeoutMs, ...transport, webSocket: false });
+    return { endpoints, timeoutMs, ...transport, webSocket: false };
   };
 }
 

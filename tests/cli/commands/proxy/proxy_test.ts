@@ -178,7 +178,15 @@ Deno.test("ClientPool evicts the oldest idle client when full, but never a clien
 });
 
 Deno.test("the proxy exits 2 on an invalid flag before it listens", async () => {
-  for (const flag of ["--listen=here", "--node=ftp://n1", "--timeout=soon", "--token-file=a"]) {
+  for (
+    const flag of [
+      "--listen=here",
+      "--node=ftp://n1",
+      "--timeout=soon",
+      "--token-file=a",
+      "--allow-unauthenticated=on",
+    ]
+  ) {
     const { code, stdout } = await raftkv(["proxy", flag]);
     assertEquals([code, stdout], [2, ""], flag);
   }
