@@ -34,7 +34,7 @@ app.use(async (c, next) => {
 
 app.get("/", async (c) => c.text(`Visit ${(await kv.increment("visits")).value}\n`));
 
-// Browsers ask for the password. RaftKV's client and `Deno.openKv` send it as their token.
+// Browsers ask for the password. RaftKV's clients send it as their token.
 app.use(
   "/store/*",
   some(bearerAuth({ token: password }), basicAuth({ username: "admin", password })),

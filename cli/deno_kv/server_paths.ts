@@ -69,7 +69,10 @@ export class KvConnectServerTransport implements KvConnectTransport {
     if (!keepsTls([this.#url], endpoint)) {
       throw this.#failure(`It names the endpoint ${endpoint}, which has no TLS`);
     }
-    const request = { headers, body: message as BodyInit, isWrite: path === "atomic_write" };
+    const isWrite = path === "atomic_write";
+    // RaftKV's mounted API requires the key, and other servers ignore it.
+    const key = isWrite ? { "idempotency-key": crypto.randomUUID() } : {};
+    const request = { headers: { ...headers, ...key }, body: message as BodyInit, isWrite };
     return await this.#post(`${endpoint}/${path}`, request);
   }
 

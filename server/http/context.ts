@@ -33,7 +33,7 @@ export interface ApiEnv<Service = StoreService> {
     readonly raftkvBase?: string;
     /**
      * Set for a request from `RunningNode.fetch`, whose caller decides which web pages may send it.
-     * The CORS middleware then does nothing.
+     * The CORS middleware then does nothing, and the request does not count as mounted.
      */
     readonly isOriginChecked?: true;
   };

@@ -198,6 +198,7 @@ async function serveAtomicWrite(
   const once = key === undefined
     ? key
     : parsedOrThrow("Idempotency-Key", idempotencyKey.safeParse(key));
+  if (once === undefined && isFromMountingApp(c)) throw invalidArgumentError(MOUNTED_WRITE_REASON);
   const send = listenerRequestOf(c.req.raw)?.sendHead;
   let isHeadSent = false;
   const sendHead = send === undefined || once !== undefined ? undefined : () => {
@@ -215,6 +216,19 @@ async function serveAtomicWrite(
     return replyBytes(c, lateFailureOf(apiErrorOf(thrown).outcome), { status });
   }
 }
+
+/**
+ * Whether a request has come through a program's own server. The node cannot learn there that the
+ * client has the response headers, and a middleware may hold them back, or replace them by a status
+ * at which the client retries. So only an idempotency key keeps a write from being applied twice.
+ */
+function isFromMountingApp(c: ApiContext): boolean {
+  return listenerRequestOf(c.req.raw) === undefined && c.env?.isOriginChecked !== true;
+}
+
+const MOUNTED_WRITE_REASON = "The API is mounted in an app, where a write without an " +
+  "Idempotency-Key could be applied twice. Use @raftkv/denokv, its preload or raftkv proxy, or " +
+  "open the node's own port";
 
 /**
  * Responds with a failure, as plain text unless the client prefers JSON. KV Connect clients retry

@@ -1,9 +1,16 @@
 // The app inside a program's own Hono app, with stock middleware around it.
 
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { Hono, type MiddlewareHandler } from "hono";
 import { basicAuth } from "hono/basic-auth";
 import { bodyLimit } from "hono/body-limit";
+import { etag } from "hono/etag";
 import { compress } from "hono/compress";
 import { logger } from "hono/logger";
 import { mount } from "hono/mount";
@@ -15,6 +22,10 @@ import { requireLargePackage } from "../../support/harness/large_package.ts";
 import { listenPlain } from "@raftkv/server/listener";
 import { listenerHandler } from "../../../server/http/adapter.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
+import { raftkv } from "../../cli/fake_surroundings.ts";
+import { startProxy } from "../../support/harness/processes/proxy_process.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
+import { heavy } from "../../support/heavy.ts";
 import { needs } from "../../support/needs.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 import {
@@ -145,6 +156,17 @@ for (const way of SERVED) {
     assertEquals(await runOrThrow(Deno.execPath(), args, { env }), "2\n");
   });
 
+  Deno.test(`when mounted via ${way}, Deno's own client is refused a write that it could repeat`, async () => {
+    // The second time, a middleware holds each response back until it is complete.
+    for (const middleware of [[], [etag()]]) {
+      await using site = await mounted(way, ...middleware);
+      using kv = await openRemote(`${site.url}/deno/default`);
+      const add = () => kv.atomic().sum(["n"], 1n).commit();
+      await assertRejects(add, Error, "Use @raftkv/denokv, its preload or raftkv proxy");
+      assertEquals((await kv.get(["n"])).value, null);
+    }
+  });
+
   Deno.test(`when mounted via ${way}, cross-origin requests get 403 and requests without a token get 401`, async () => {
     await using site = await mounted(way);
     await assertFailure(await site.put("/kv/a", { origin: FOREIGN }), 403, "forbidden_origin");
@@ -154,6 +176,31 @@ for (const way of SERVED) {
     assertEquals(await statusOf(site.put("/kv/a", headers)), 200);
   });
 }
+
+Deno.test(
+  "raftkv proxy writes once through a mounted API whose app fails after the write",
+  heavy,
+  async () => {
+    let failures = 0;
+    await using site = await mounted("Hono 5", async (c, next) => {
+      await next();
+      if (c.req.path.endsWith("/atomic_write") && ++failures === 1) c.res = c.text("Timeout", 504);
+    });
+    await using proxy = await startProxy([site.url]);
+    using kv = await openRemote(proxy.url);
+    await kv.atomic().sum(["n"], 1n).commit();
+    assertEquals([failures, Number((await kv.get(["n"])).value)], [2, 1]);
+  },
+);
+
+Deno.test("raftkv export --deno-kv writes through a mounted API", async () => {
+  await using site = await mounted("Hono 5");
+  await site.kv.put("deno/default/'a'", "copied");
+  const line = ["export", "--deno-kv", `${site.url}/deno/copy`, "--node", site.url];
+  const { code, stderr } = await raftkv(line, { env: { DENO_KV_ACCESS_TOKEN: "any" } });
+  assertEquals(code, 0, stderr);
+  assertEquals(await site.kv.count({ prefix: "deno/copy/" }), 1);
+});
 
 const FOREIGN = "https://other.test";
 
