@@ -199,5 +199,6 @@ export const ETCD_CASES: EtcdCases = {
     copies: COPIES,
   }],
   authStatus: PLAIN,
+  roleList: PLAIN,
   healthCheck: PLAIN,
 };

@@ -1,19 +1,18 @@
 // The methods with which etcd's clients log in, and the health check of gRPC. A user is a token of the
 // store: its name is the token's, and its password the token itself.
 
-import { ANONYMOUS, VOUCHED } from "@raftkv/core/kv";
+import { ANONYMOUS, ROOT_ROLE, VOUCHED } from "@raftkv/core/kv";
+import { TOKENS_PERMISSION } from "../operations/auth.ts";
 import { type Services, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import { type ResponseHeader, ServingStatus } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
 import { ETCD_ERRORS, GrpcError, STATUS } from "./protocol/status.ts";
 
-/**
- * Returns the implementations of etcd's `Authenticate` and `AuthStatus`, and of the gRPC health check.
- */
+/** Returns the implementations of etcd's service Auth, and of the gRPC health check. */
 export function authAndHealthMethods(
   { service, reports }: Omit<Services, "admin">,
   header: () => ResponseHeader,
-): Pick<EtcdService, "authenticate" | "authStatus" | "healthCheck"> {
+): Pick<EtcdService, "authenticate" | "authStatus" | "roleList" | "healthCheck"> {
   const { guard } = service;
   /** Waits until the node has applied the latest change of tokens and settings. */
   const catchUp = ({ timeoutMs }: Call) =>
@@ -40,6 +39,17 @@ export function authAndHealthMethods(
       // `authRevision` is constant: a token itself carries no permissions, so it never becomes
       // outdated.
       return { header: header(), enabled: guard.isEnforced, authRevision: 1 };
+    },
+
+    // Some clients, such as `@keyv/etcd`, test their connection with it.
+    async roleList(_, call) {
+      await catchUp(call);
+      const denial = guard.check(call.caller, [TOKENS_PERMISSION]);
+      if (denial !== null) throw denial;
+      return {
+        header: header(),
+        roles: [ROOT_ROLE, ...guard.auth.roles()].map(({ name }) => name),
+      };
     },
 
     healthCheck({ service: name }) {

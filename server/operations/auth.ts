@@ -39,7 +39,8 @@ import {
   type TextBuildingSteps,
 } from "../json/chunked_text.ts";
 
-const TOKENS_PERMISSION: Permission = { kind: "right", right: "tokens" };
+/** The permission to list and change roles and tokens. */
+export const TOKENS_PERMISSION: Permission = { kind: "right", right: "tokens" };
 
 /** The permission to read the audit. */
 export const AUDIT_PERMISSION: Permission = { kind: "right", right: "audit" };

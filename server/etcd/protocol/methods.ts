@@ -223,6 +223,13 @@ export const METHODS = {
     grpcPath: `${AUTH_SERVICE_PATH}/AuthStatus`,
     gatewayPaths: ["/auth/status"],
   },
+  roleList: {
+    kind: "unary",
+    request: "EmptyRequest",
+    response: "AuthRoleListResponse",
+    grpcPath: `${AUTH_SERVICE_PATH}/RoleList`,
+    gatewayPaths: ["/auth/role/list"],
+  },
   healthCheck: {
     kind: "unary",
     request: "HealthCheckRequest",
@@ -258,5 +265,5 @@ const UNIMPLEMENTED_HINTS: readonly (readonly [RegExp, string])[] = [
   [/auth\/?enable$/i, "use raftkv auth enable"],
   [/auth\/?disable$/i, "use raftkv auth disable"],
   [/auth\/user/i, "use raftkv token; a user is a token's name, and its password the token"],
-  [/auth\/role/i, "use raftkv role"],
+  [/auth\/role(?!\/?list$)/i, "use raftkv role"],
 ];

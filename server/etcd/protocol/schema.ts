@@ -186,6 +186,7 @@ export const MESSAGES = {
   AuthenticateRequest: { name: [1, "string"], password: [2, "string"] },
   AuthenticateResponse: { header, token: [2, "string"] },
   AuthStatusResponse: { header, enabled: [2, "bool"], authRevision: [3, "uint64", "authRevision"] },
+  AuthRoleListResponse: { header, roles: [2, "string[]"] },
 
   HealthCheckRequest: { service: [1, "string"] },
   HealthCheckResponse: { status: [1, "ServingStatus"] },

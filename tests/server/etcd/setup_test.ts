@@ -84,6 +84,19 @@ Deno.test("MemberList requires a token unless --etcd-open-member-list is on, and
   }
 });
 
+Deno.test("RoleList names the roles to whoever may list them", async () => {
+  await using site = new InProcessCluster();
+  const list = async ({ url }: { url: string }, headers = {}) => {
+    const { status, text } = await post(`${url}/v3/auth/role/list`, "{}", headers);
+    return JSON.parse(text).roles ?? status;
+  };
+  assertEquals(await list(await site.start({ id: "open", data: ":memory:" })), ["root"]);
+  const { node, root, token } = await site.withTenant();
+  const names = (await root.auth.roles()).map(({ name }) => name);
+  assertEquals([names.length, await list(node, { authorization: site.root })], [2, names]);
+  assertEquals([await list(node, { authorization: token }), await list(node)], [403, 400]);
+});
+
 Deno.test("a prefix-limited token cannot read another tenant's lease, list all leases or download a snapshot", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
