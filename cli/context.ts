@@ -142,16 +142,3 @@ export interface CliContext {
 
 /** Why the process is asked to stop: Ctrl-C, SIGTERM, or SIGHUP because its terminal has closed. */
 export type StopReason = "interrupt" | "terminate" | "hangup";
-
-/**
- * Reads all of a file, or of standard input if the path is `-`.
- *
- * @throws {Error} if it does not exist or is not readable
- */
-export async function readInput(
-  context: Pick<CliContext, "stdin" | "openFile">,
-  path: string,
-): Promise<Uint8Array<ArrayBuffer>> {
-  const stream = path === "-" ? context.stdin : (await context.openFile(path)).stream;
-  return await new Response(stream).bytes();
-}

@@ -1,14 +1,16 @@
 // `raftkv put`: sets a key.
 
 import { type PutOptions, rawJson, type RawValue } from "@raftkv/client";
+import { ApiError } from "@raftkv/core/api";
 import { readUtf8 } from "@raftkv/core/codec";
 import { HIDDEN_KEY_WARNING, isHiddenFromPrograms, parseValue } from "@raftkv/core/deno-kv";
-import { decodeText } from "@raftkv/server/text";
+import { LIMITS } from "@raftkv/core/limits";
+import { decodeText, TEXT_FILE_BYTES_MAX } from "@raftkv/server/text";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { readInput } from "../context.ts";
+import { inputBytesMaxForText, readInput } from "../read_input.ts";
 import { parseJsonValue, parseJsonValueFromFileText } from "../parse/json_value.ts";
 import { resolveKeyArgument } from "../parse/keys.ts";
 import { convertEtcdctlLeaseId } from "../parse/lease_id.ts";
@@ -144,8 +146,18 @@ async function readValueToStore(
     : null;
   if (given !== undefined && given !== "-") return parse?.(given) ?? given;
   const source = path ?? "-";
+  const shown = source === "-" ? "standard input" : `"${source}"`;
+  const bytesMax = parse !== null
+    ? TEXT_FILE_BYTES_MAX
+    : given === "-"
+    ? inputBytesMaxForText(LIMITS.valueBytesMax)
+    : LIMITS.valueBytesMax;
   try {
-    const bytes = await readInput(invocation.context, source);
+    const bytes = await readInput(invocation.context, { path: source, bytesMax });
+    if (bytes === null) {
+      const code = "value_too_large";
+      throw new CommandFailure(`Cannot store ${shown}: ${new ApiError(code).message}`, { code });
+    }
     // A missing VALUE, as from an unset shell variable, must not overwrite the key with an empty
     // value.
     if (isImplicit && bytes.length === 0) throw new UsageError(MISSING_VALUE_MESSAGE);
@@ -158,10 +170,8 @@ async function readValueToStore(
     if (parse !== null) return parse(decodeText(bytes));
     return given === "-" ? decodeText(bytes, "stored") : readUtf8(bytes) ?? bytes;
   } catch (error) {
-    if (error instanceof UsageError) throw error;
-    const [shown, hint] = source === "-"
-      ? ["standard input", USE_FILE_FLAG_HINT]
-      : [`"${source}"`, ""];
+    if (error instanceof UsageError || error instanceof CommandFailure) throw error;
+    const hint = source === "-" ? USE_FILE_FLAG_HINT : "";
     throw new CommandFailure(`Cannot store ${shown}: ${reasonOf(error)}${hint}`, {
       code: "invalid_body",
     });

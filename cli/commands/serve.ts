@@ -1,11 +1,11 @@
 // `raftkv serve`: runs one node.
 
 import type { ConfigSources } from "@raftkv/server";
-import { decodeText } from "@raftkv/server/text";
+import { decodeText, TEXT_FILE_BYTES_MAX, TEXT_FILE_TOO_LARGE } from "@raftkv/server/text";
 import { reasonOf, UsageError } from "../failures.ts";
 import { checkDataNotLeftInProject } from "./cluster/node_directories.ts";
 import { NodeEventPrinter } from "./cluster/node_log.ts";
-import { readInput } from "../context.ts";
+import { readInput } from "../read_input.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import type { Flag } from "../flag.ts";
 import { EXIT, type ExitCode, NO_RESTART_EXIT_CODES } from "../exit_code.ts";
@@ -275,7 +275,9 @@ async function readConfigSources({ flags, context }: Invocation<never, string>) 
 
 async function readConfigFile(context: Invocation["context"], path: string): Promise<string> {
   try {
-    const text = decodeText(await readInput(context, path));
+    const bytes = await readInput(context, { path, bytesMax: TEXT_FILE_BYTES_MAX });
+    if (bytes === null) throw new Error(TEXT_FILE_TOO_LARGE);
+    const text = decodeText(bytes);
     const { checkJson } = await import("../parse/json_check.ts");
     checkJson(text);
     return text;

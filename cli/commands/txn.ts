@@ -1,11 +1,13 @@
 // `raftkv txn`: runs a transaction from a file.
 
+import { ApiError } from "@raftkv/core/api";
+import { LIMITS } from "@raftkv/core/limits";
 import { decodeText } from "@raftkv/server/text";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { jsonParts } from "@raftkv/core/api/json-scanner";
-import { readInput } from "../context.ts";
+import { inputBytesMaxForText, readInput } from "../read_input.ts";
 import { RawValue, type TxnOperation } from "@raftkv/client";
 import { stringifyWithExactValues } from "../terminal/output.ts";
 import { openCommandClient } from "../connect/connection.ts";
@@ -97,7 +99,7 @@ function wrapRawTxnOperation(json: string): TxnOperation<unknown> {
  * Reads the JSON object in a file, or in standard input if the path is `-`.
  *
  * @returns The JSON texts of its members, by their names.
- * @throws {CommandFailure} if it cannot be read, or is not a JSON object
+ * @throws {CommandFailure} if it cannot be read, is too large, or is not a JSON object
  */
 async function readJsonObjectFromFileOrStdin(
   { context }: Invocation,
@@ -105,13 +107,20 @@ async function readJsonObjectFromFileOrStdin(
 ): Promise<ReadonlyMap<string, string>> {
   const shown = path === "-" ? "standard input" : path;
   try {
-    const text = decodeText(await readInput(context, path));
+    const bytesMax = inputBytesMaxForText(LIMITS.requestBytesMax);
+    const bytes = await readInput(context, { path, bytesMax });
+    if (bytes === null) {
+      const code = "body_too_large";
+      throw new CommandFailure(`Cannot send ${shown}: ${new ApiError(code).message}`, { code });
+    }
+    const text = decodeText(bytes);
     const { checkJson } = await import("../parse/json_check.ts");
     checkJson(text);
     if (text.trimStart().startsWith("{")) {
       return new Map(Array.from(jsonParts(text), ({ name, json }) => [name, json]));
     }
   } catch (error) {
+    if (error instanceof CommandFailure) throw error;
     throw invalidTxnFileFailure(`Cannot read ${shown}: ${reasonOf(error)}`);
   }
   throw invalidTxnFileFailure(`Cannot read ${shown}: It is not a JSON object`);

@@ -4,7 +4,7 @@ import { readdirSync, readlinkSync, statSync } from "node:fs";
 import { join, relative, sep } from "node:path";
 import { RawValue } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { decodeText } from "@raftkv/server/text";
+import { decodeText, TEXT_FILE_BYTES_MAX } from "@raftkv/server/text";
 import { CommandFailure, reasonOf } from "../failures.ts";
 import { checkJson } from "../parse/json_check.ts";
 import { printable } from "../terminal/printable.ts";
@@ -12,11 +12,6 @@ import { toTextOrBase64Value } from "./pair.ts";
 import { withPasteHints } from "./pasted_text.ts";
 import { OPERATION_OVERHEAD_BYTES, utf8ByteLength } from "./stored_form.ts";
 
-/**
- * The maximum size of a `.json` file. It exceeds that of a value, because JSON is stored without
- * its white space.
- */
-const JSON_FILE_BYTES_MAX = 8 * LIMITS.valueBytesMax;
 /** The largest JSON of a value that fits in a request together with any key. */
 const ESCAPED_VALUE_BYTES_MAX = LIMITS.requestBytesMax - 13 * LIMITS.keyBytesMax -
   OPERATION_OVERHEAD_BYTES;
@@ -212,7 +207,7 @@ export function readFileAsValue(
   { name, size }: { name: string; size: number },
 ): RawValue {
   const isJson = isJsonName(name);
-  if (size > (isJson ? JSON_FILE_BYTES_MAX : LIMITS.valueBytesMax)) {
+  if (size > (isJson ? TEXT_FILE_BYTES_MAX : LIMITS.valueBytesMax)) {
     throw new Error("The value is larger than 1,048,576 bytes");
   }
   const bytes = Deno.readFileSync(path);

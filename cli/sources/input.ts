@@ -67,14 +67,22 @@ export async function openInput(
 ): Promise<Input> {
   const named = formatOfName(path);
   const source = new TextStream(stream);
-  const mayBeLines = format !== undefined || [undefined, "json", "raftkv"].includes(named);
+  const isYaml = (format ?? named) === "yaml";
+  const mayBeLines = !isYaml &&
+    (format !== undefined || [undefined, "json", "raftkv"].includes(named));
   const lines = mayBeLines ? detectNdjsonFormat(await source.peekLine(), format) : null;
   if (lines !== null) {
     const { writer, warning } = lines;
     const pairs = streamNdjsonPairs(source, { writer, prefix, skip });
     return { format: writer, pairs, end: sizeBytes, warning };
   }
-  const read = await parseTextToPairs(await source.readAll(), { format, named, bytesPerPair });
+  // The parser refuses a longer text, and names the limit.
+  const lengthMax = isYaml ? (await import("./yaml_documents.ts")).YAML_TEXT_LENGTH_MAX : Infinity;
+  const read = await parseTextToPairs(await source.readAll(lengthMax), {
+    format,
+    named,
+    bytesPerPair,
+  });
   const pairs = read.pairs.map((pair, index) => ({
     pair: withPrefix(prefix, pair),
     place: index + 1,

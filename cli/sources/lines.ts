@@ -14,8 +14,8 @@ interface NumberedLine {
 export const LINE_LENGTH_MAX: number = 10 * 1_048_576;
 
 /**
- * Yields the lines of a stream that are not blank. Of a line that is too long it keeps only enough
- * to show that, so that the line can be refused or skipped.
+ * Yields the lines of a stream that are not blank. A line that is too long is yielded as soon as
+ * it passes the limit, without its rest, so that it can be refused or skipped.
  */
 export async function* readNonBlankLines(
   pieces: AsyncIterable<string>,
@@ -25,15 +25,18 @@ export async function* readNonBlankLines(
   for await (const piece of pieces) {
     for (const [at, part] of piece.split("\n").entries()) {
       if (at > 0) {
-        if (!isBlank(text)) yield { number, text };
+        if (isPending(text)) yield { number, text };
         [number, text] = [number + 1, ""];
       }
-      if (text.length <= LINE_LENGTH_MAX) text += part;
+      if (text.length > LINE_LENGTH_MAX) continue;
+      text += part;
+      if (text.length > LINE_LENGTH_MAX) yield { number, text };
     }
   }
-  if (!isBlank(text)) yield { number, text };
+  if (isPending(text)) yield { number, text };
 }
 
-function isBlank(line: string): boolean {
-  return line.length <= LINE_LENGTH_MAX && line.trim() === "";
+/** Whether a line that has ended must still be yielded. */
+function isPending(line: string): boolean {
+  return line.length <= LINE_LENGTH_MAX && line.trim() !== "";
 }

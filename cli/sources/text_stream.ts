@@ -38,10 +38,12 @@ export class TextStream implements AsyncIterable<string> {
     return this.#head.trimStart().split("\n", 1)[0]!;
   }
 
-  async readAll(): Promise<string> {
+  /** Returns the whole text, or only its start once that is longer than `lengthMax`. */
+  async readAll(lengthMax = Infinity): Promise<string> {
     let text = "";
     for await (const piece of this) {
       text += piece;
+      if (text.length > lengthMax) break;
       if (this.bytesRead <= TEXT_BYTES_MAX) continue;
       throw new Error(
         "The file is larger than 256 MiB: write one JSON object per line, as jq -c does",

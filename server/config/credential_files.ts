@@ -4,10 +4,16 @@
  * @module
  */
 
+import { concatBytes } from "@raftkv/core/bytes";
 import { errorMessageOf } from "@raftkv/core/error-message";
 import { ConfigError } from "./config_sources.ts";
 import { ROOT_TOKEN_SETTING } from "./root_token.ts";
-import { decodeText, EncodingError } from "./text_file.ts";
+import {
+  decodeText,
+  EncodingError,
+  TEXT_FILE_BYTES_MAX,
+  TEXT_FILE_TOO_LARGE,
+} from "./text_file.ts";
 
 export { explainTlsFailure } from "./tls_failure.ts";
 
@@ -180,9 +186,28 @@ function extractPemBlocks(text: string, kind: RegExp): readonly string[] {
   return text.match(kind)?.map((block) => `${block.replace(/\s+/g, tidy)}\n`) ?? [];
 }
 
+/** Reads a file, which may be a pipe without a size, but stops just past the limit. */
+function readSmallFile(path: string): Uint8Array {
+  const { closeSync, openSync, readSync } = loadNodeFs();
+  const descriptor = openSync(path, "r");
+  try {
+    const chunks = [];
+    for (let sizeBytes = 0; sizeBytes <= TEXT_FILE_BYTES_MAX;) {
+      const chunk = new Uint8Array(16_384);
+      const length = readSync(descriptor, chunk);
+      if (length === 0) return concatBytes(chunks);
+      chunks.push(chunk.subarray(0, length));
+      sizeBytes += length;
+    }
+    throw new Error(TEXT_FILE_TOO_LARGE);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
 function readText({ path, source }: NamedFile, what: keyof typeof USE_BY_CONTENT): string {
   try {
-    return decodeText(loadNodeFs().readFileSync(path), USE_BY_CONTENT[what]);
+    return decodeText(readSmallFile(path), USE_BY_CONTENT[what]);
   } catch (error) {
     const advice = what === "secret" && error instanceof EncodingError ? SECRET_ADVICE : "";
     throw new ConfigError(source, `Cannot read the ${what}: ${errorMessageOf(error)}${advice}`);

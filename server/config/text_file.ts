@@ -6,6 +6,15 @@
 
 import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 
+/**
+ * The largest file with settings, credentials or one value that is read. It exceeds the size of a
+ * value, which is stored without the white space and the notation of its file.
+ */
+export const TEXT_FILE_BYTES_MAX: number = 8 * 2 ** 20;
+
+/** The reason for refusing a larger file. */
+export const TEXT_FILE_TOO_LARGE = "It is larger than 8 MiB";
+
 /** The error for bytes that are no text. */
 export class EncodingError extends Error {
   override readonly name = "EncodingError";
