@@ -2,7 +2,7 @@
 
 import { endOfString } from "@raftkv/core/api/json-scanner";
 import { BadLine } from "../failures.ts";
-import { LineCounter, type Pair, toJsonStringValue } from "./pair.ts";
+import { LineCounter, type Pair, toJsonStringValue, withLineFeeds } from "./pair.ts";
 
 // White space is what `\s` and `trim` take for it, which includes the no-break space.
 const NAME_AND_EQUALS_PATTERN = /(?:export[^\S\r\n]+)?([\w.-]+)[^\S\r\n]*=([^\S\r\n]*)/y;
@@ -23,7 +23,7 @@ export function isLikeEnv(text: string): boolean {
  */
 export function readEnv(file: string): readonly Pair[] {
   // Then only a value whose quote is not closed reaches the end of the text.
-  const text = `${file}\n`;
+  const text = `${withLineFeeds(file)}\n`;
   const pairs: Pair[] = [];
   const lines = new LineCounter(text);
   for (let at = endOfComments(text, 0); at < text.length;) {

@@ -71,3 +71,11 @@ export class LineCounter {
     return this.#line;
   }
 }
+
+/**
+ * Ends each line with a line feed, so that a value of several lines does not depend on the system on
+ * which git has checked out its file.
+ */
+export function withLineFeeds(text: string): string {
+  return text.replaceAll(/\r\n?/g, "\n");
+}

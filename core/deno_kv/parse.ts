@@ -3,6 +3,7 @@
 // `Set(1) { 5 }`.
 
 import { endOfString } from "../api/json_scanner.ts";
+import { isExactNumber } from "../exact_number.ts";
 import { BIGINT_BYTES_MAX } from "../kv/records/deno_value.ts";
 import {
   type ArrayStart,
@@ -242,7 +243,9 @@ class ValueNotationParser {
     if (word !== undefined) return word === "undefined" ? undefined : JSON.parse(word);
     const digits = this.#match(/(-?\d+)n/y)?.[1];
     if (digits === undefined) {
-      return Number(this.#match(NUMBER_PATTERN)?.[0] ?? this.#fail("Expected a value"));
+      const literal = this.#match(NUMBER_PATTERN)?.[0] ?? this.#fail("Expected a value");
+      if (isExactNumber(literal)) return Number(literal);
+      this.#fail("The number would change: put it in quotes, or end an integer with n");
     }
     // A byte has fewer than three decimal digits.
     const value = digits.length > 3 * BIGINT_BYTES_MAX ? BIGINT_MAGNITUDE_LIMIT : BigInt(digits);

@@ -19,13 +19,43 @@ export const TEXT_FILE_TOO_LARGE = "It is larger than 8 MiB";
 export class EncodingError extends Error {
   override readonly name = "EncodingError";
 
-  constructor() {
+  /** @param start The first bytes of the file. */
+  constructor(start: Uint8Array) {
+    const known = BINARY_FORMATS.find(({ magic, at = 0 }) =>
+      start.subarray(at, at + magic.length / 2).toHex() === magic
+    );
     super(
-      "The text has NUL, or is neither UTF-8 nor UTF-16 with a byte-order mark: Save it as " +
-        "UTF-8, or convert it, as iconv -f WINDOWS-1252 -t UTF-8 does",
+      known?.message ??
+        "The text has NUL, or is neither UTF-8 nor UTF-16 with a byte-order mark: Save it as " +
+          "UTF-8, or convert it, as iconv -f WINDOWS-1252 -t UTF-8 does",
     );
   }
 }
+
+/** Files that are mistaken for text, by the bytes that they have at an offset, in hexadecimal. */
+const BINARY_FORMATS: readonly { magic: string; at?: number; message: string }[] = [
+  {
+    magic: "504b0304",
+    message: "This is a spreadsheet such as .xlsx or .ods, or another ZIP archive: " +
+      "Save the sheet as CSV, or unpack the archive",
+  },
+  {
+    magic: "d0cf11e0",
+    message: "This is a spreadsheet such as .xls, or another Office file: Save the sheet as CSV",
+  },
+  ...[
+    { name: "gzip", magic: "1f8b" },
+    { name: "bzip2", magic: "314159265359", at: 4 },
+    { name: "xz", magic: "fd377a585a00" },
+    { name: "zstd", magic: "28b52ffd" },
+    { name: "7z", magic: "377abcaf271c" },
+    { name: "RAR", magic: "526172211a07" },
+    { name: "tar", magic: "7573746172", at: 257 },
+  ].map(({ name, ...place }) => ({
+    ...place,
+    message: `This is an archive in the format ${name}: Unpack it`,
+  })),
+];
 
 /**
  * The use of a text.
@@ -53,9 +83,9 @@ export function createTextDecoder(
     try {
       text = decoder.decode(bytes, options);
     } catch {
-      throw new EncodingError();
+      throw new EncodingError(start);
     }
-    if (use === "parsed" && text.includes("\0")) throw new EncodingError();
+    if (use === "parsed" && text.includes("\0")) throw new EncodingError(start);
     return text;
   };
 }

@@ -445,11 +445,58 @@ port = 0x10`;
     'servers=[{"port":16}]',
   ]);
   assertEquals(await read("a = 1\rb = 2\r", "toml"), ["toml", "a=1", "b=2"]);
-  await refuses("a = 1\nb = 9007199254740992", 2, "losslessly", "toml");
+  const exact = "a = [9_007_199_254_740_993, -9223372036854775808, 0xFFFFFFFFFFFFFFFF, 1.50, 1e23]";
+  assertEquals(await read(exact, "toml"), [
+    "toml",
+    "a=[9007199254740993,-9223372036854775808,18446744073709551615,1.5,1e+23]",
+  ]);
+  const digits = "0.1234567890123456789";
+  const noNumbers = `1e-400 = "${digits}" # ${digits}\n2e-400 = 07:32:00.123456789`;
+  assertEquals(await read(noNumbers, "toml"), [
+    "toml",
+    `1e-400="${digits}"`,
+    '2e-400="07:32:00.123456789"',
+  ]);
   await refuses("a = 2021-02-30", 1, "Invalid TOML", "toml");
-  for (const number of ["inf", "-inf", "nan", "1e400"]) {
+  for (
+    const number of [
+      "inf",
+      "-inf",
+      "nan",
+      "1e400",
+      "1e-400",
+      `-${digits}`,
+      "9_007_199_254_740_993.0",
+    ]
+  ) {
     await assertRejects(() => read(`[a]\nb = [${number}]`, "toml"), Error, "number of a in quotes");
   }
   const { message } = await assertRejects(() => read("a = 'tangerine", "toml"), BadLine);
   assertEquals(message.includes("tangerine"), false);
+});
+
+Deno.test("a value of several lines is the same with any line ends", async () => {
+  const files = [
+    ["env", "a=\"1\n2\"\nb='1\n2'\nc=`1\n2`\n"],
+    ["toml", `a = """\n1\n2"""\nb = '''1\n2'''\nc = "1\\n2"\n`],
+  ] as const;
+  for (const [format, text] of files) {
+    for (const end of ["\n", "\r\n", "\r"]) {
+      const pairs = ["a", "b", "c"].map((key) => `${key}="1\\n2"`);
+      assertEquals(await read(text.replaceAll("\n", end), format), [format, ...pairs]);
+    }
+    assertEquals(await read('a="1\\r\\n2"\r\n', format), [format, 'a="1\\r\\n2"']);
+  }
+});
+
+Deno.test("the error for a spreadsheet or an archive says what it is", async () => {
+  const gzip = new Blob(["a=1"]).stream().pipeThrough(new CompressionStream("gzip"));
+  const files = [
+    ["PK\x03\x04\x14\0\x06\0", ".xlsx"],
+    [Uint8Array.fromHex("d0cf11e0a1b11ae1"), ".xls,"],
+    [await new Response(gzip).bytes(), "gzip"],
+    [`${"a.env".padEnd(257, "\0")}ustar\0`, "format tar"],
+  ] as const;
+  for (const [content, kind] of files) await refuses(content, 1, kind);
+  assertEquals(await read(`a=${"x".repeat(255)}ustar`), ["env", `a="${"x".repeat(255)}ustar"`]);
 });

@@ -205,6 +205,8 @@ Deno.test("parseValue throws a SyntaxError with the reason or position for inval
     "{\n  a: 1\n  b: 2 }": 'Expected "," or "}" (line 3, column 3)',
     "{ a: 1, a: 2 }": "exists already",
     "1 2": "Expected the end",
+    "{ id: 9007199254740993 }": "put it in quotes, or end an integer with n (line 1, column 7)",
+    "[1e400]": "The number would change",
     "Zoe": "a string needs quotes",
     '"a': "does not end",
     "2026-02-30": "Expected a date",
