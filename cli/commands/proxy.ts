@@ -13,7 +13,7 @@ export const proxyCommand: Command = defineCommand({
     {
       name: "allow-unauthenticated",
       value: "HOSTS",
-      summary: "forward without tokens beyond loopback, under these host names, or * for all",
+      summary: "forward without tokens beyond loopback, as for serve",
     },
   ],
   details: [
