@@ -62,7 +62,6 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "stall_ended":
       return describeStalledWait(report);
     case "unprotected":
-    case "unknown_variable":
     case "reloaded":
     case "not_reloaded":
     case "faulty_credentials":
@@ -120,7 +119,6 @@ function describeSettingsReport(
     {
       event:
         | "unprotected"
-        | "unknown_variable"
         | "reloaded"
         | "not_reloaded"
         | "faulty_credentials"
@@ -131,8 +129,6 @@ function describeSettingsReport(
   switch (report.event) {
     case "unprotected":
       return MISSING_PROTECTION_WARNINGS[report.lacks];
-    case "unknown_variable":
-      return `ignores the unknown variable ${report.variable}; did you mean ${report.resembles}?`;
     case "reloaded":
       return `uses the new ${report.what}`;
     case "not_reloaded":
