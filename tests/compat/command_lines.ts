@@ -125,6 +125,10 @@ const ASKED: readonly Asked[] = [
   ["register services/c here --check NODE/readyz --ttl 60s --json", { lines: 1 }],
   ["role put team --namespace team --json"],
   ["role list --json"],
+  ["import - --dry-run --show-values --json", SETTINGS],
+  ["sync - other/ --allow-non-atomic --yes --json", SETTINGS],
+  ["run none/ --allow-empty -- true"],
+  ["token revoke till --yes --json"],
 ];
 
 /** All runs, in their order. `NODE` stands for the URL of the node, and `FOLDER` for an empty folder. */

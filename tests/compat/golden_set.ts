@@ -35,6 +35,7 @@ export const GOLDEN_SETS: readonly string[] = [
   "v10/0a7fc4dc",
   "v10/7152ec6f",
   "v10/5a10da47",
+  "v11/da756572",
 ];
 
 /**
@@ -48,6 +49,7 @@ export const MACHINE_SETS: Readonly<Record<string, number>> = {
   "12989dbe": 1,
   "13c6f511": 7,
   "5a10da47": 10,
+  "da756572": 11,
 };
 
 /** The port whose listener owns those of {@linkcode MACHINE_MEMBERS}. */

@@ -32,8 +32,7 @@ export function journalOf(versions: readonly number[]) {
   return defineStateMachine({
     versions,
     initial: (): readonly unknown[] => [],
-    // 12989dbe has no versions of machines.
-    apply(lines, { name, refusal }: JournalCommand, { index, timeMs, version = 1 }) {
+    apply(lines, { name, refusal }: JournalCommand, { index, timeMs, version }) {
       if (refusal === "throw") throw new RangeError(`Cannot accept “${name}”`);
       if (refusal === "return nothing") return undefined as never;
       const result: Receipt = { name, index, timeMs, version };

@@ -10,7 +10,8 @@ const [versions, options] = Deno.args.map((text) => JSON.parse(text));
 await using group = await RaftKV.openMachine(journalOf(versions), options);
 for await (const line of createInterface({ input: process.stdin })) {
   const receipt = await group.propose(JSON.parse(line)).catch((error) => {
-    if (error instanceof CommandRefused) return null;
+    const lacksState = error instanceof TypeError && error.message.includes("returned no state");
+    if (error instanceof CommandRefused || lacksState) return null;
     throw error;
   });
   // The query waits until this member has applied the command too.

@@ -37,6 +37,9 @@ const COMPACTED = 150;
 await Deno.mkdir(folder, { recursive: true });
 const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
 const main = unpackRelease(commit, `${directory}/release`);
+// A cluster with tokens needs a secret, which is not part of its files.
+const secretFile = `${directory}/secret`;
+await Deno.writeTextFile(secretFile, crypto.randomUUID(), { mode: 0o600 });
 const founders = [FIRST, SECOND, THIRD].map((url, index) => `n${index + 1}=${url}`).join(",");
 const first = nodeOf("n1", FIRST);
 const second = nodeOf("n2", SECOND);
@@ -71,7 +74,7 @@ function nodeOf(id: string, url: string, origin?: readonly string[]): ServedNode
     url,
     dataDir: `${directory}/${id}`,
     origin: origin ?? ["--id", id, "--cluster", founders],
-    flags: SMALL_LOG,
+    flags: [...SMALL_LOG, "--secret-file", secretFile],
     main,
   });
 }

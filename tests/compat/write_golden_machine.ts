@@ -1,14 +1,13 @@
 // Writes a golden set of a program's own state machine: `deno task record machine COMMIT FOLDER`.
 //
 // Three members run `journal.ts`, and each stage has accepted and refused commands. The first stage runs
-// with two members. Releases up to 5a10da47 are then at cluster version 1, where the text of a refusal goes
-// into the state hash. Then the third connects, and the program changes to its version 2. The members end
+// with two members. Then the third connects, and the program changes to its version 2. The members end
 // up different, so that the hashes which the release saved meet those that a later release computes from
 // the log:
 //
 // - n1 has no snapshot. It is killed before the last stage, and is behind.
 // - n2 has a snapshot, and two stages in the log after it. It is killed at the end.
-// - n3 stops cleanly. From 13c6f511 on, that saves a snapshot of the last state.
+// - n3 stops cleanly. That saves a snapshot of the last state.
 
 import { assertEquals } from "@std/assert";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
@@ -30,8 +29,6 @@ if (folder === "") {
   Deno.exit(2);
 }
 
-/** Whether the machines of the release have versions, states beyond JSON, and backups. */
-const HAS_VERSIONS = commit !== "12989dbe";
 const SNAPSHOT_LOG_BYTES = 30_000;
 
 await Deno.mkdir(folder, { recursive: true });
@@ -43,23 +40,23 @@ await installJournal(release);
 const members = new Map<string, JournalProcess>();
 const receipts: Receipt[] = [];
 
-for (const id of ["n1", "n2"]) await restart(id, [1]);
+// The first election needs all members.
+for (const id of Object.keys(MACHINE_MEMBERS)) await restart(id, [1]);
+await propose("n3", { name: "first" });
+await kill("n3");
 await writeStage("two members");
 await restart("n3", [1]);
 await writeStage("three members");
-if (HAS_VERSIONS) await changeVersion();
+await changeVersion();
 await propose("n2", { name: "large", padding: "x".repeat(4 * SNAPSHOT_LOG_BYTES) });
 await until("the snapshots", () => hasSnapshot("n2") && hasSnapshot("n3"));
 await writeStage("after the snapshot");
-await members.get("n1")!.kill();
-members.delete("n1");
+await kill("n1");
 await writeStage("missed by one");
 
-if (HAS_VERSIONS) {
-  const headers = { Authorization: `Bearer ${MACHINE_SECRET}` };
-  await packBackup(MACHINE_MEMBERS.n2, { headers, to: `${folder}/backup.gz` });
-}
-await members.get("n2")!.kill();
+const headers = { Authorization: `Bearer ${MACHINE_SECRET}` };
+await packBackup(MACHINE_MEMBERS.n2, { headers, to: `${folder}/backup.gz` });
+await kill("n2");
 await members.get("n3")!.stop();
 assertEquals(hasSnapshot("n1"), false);
 for (const id of Object.keys(MACHINE_MEMBERS)) {
@@ -70,10 +67,15 @@ await Deno.writeTextFile(`${folder}/receipts.ndjson`, lines.join(""));
 
 /** Starts a member. One that runs is killed first, since a clean stop would save a snapshot. */
 async function restart(id: string, versions: readonly number[]): Promise<void> {
-  await members.get(id)?.kill();
+  await kill(id);
   const settings = id === "n1" ? {} : { "snapshot-log-bytes-min": SNAPSHOT_LOG_BYTES };
   const options = { ...machineOptionsOf(id, directory.path), settings, versions };
   members.set(id, processes.use(new JournalProcess(release, options)));
+}
+
+async function kill(id: string): Promise<void> {
+  await members.get(id)?.kill();
+  members.delete(id);
 }
 
 async function propose(id: string, command: JournalCommand): Promise<void> {
