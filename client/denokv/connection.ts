@@ -108,9 +108,8 @@ export class Connection {
     ranges: readonly ReadRange[],
     at: Pick<SnapshotRead, "asOf"> = {},
   ): Promise<TimedOutput> {
-    return this.#read({ ranges, ...at, withTime: true }, this.#queueingOfRead(ranges)).then(
-      requireTime,
-    );
+    const request = { ranges, ...at, withTime: true };
+    return this.#read(request, this.#queueingOfRead(ranges)) as Promise<TimedOutput>;
   }
 
   /** Returns the versionstamp at which a watch of a range begins. Later writes to the range wait for it. */
@@ -147,7 +146,7 @@ export class Connection {
       waitReason,
       read: (ranges) => this.#read({ ranges }, { skipsQueue: true }).then(rangesOf),
       readWithTime: (ranges) =>
-        this.#read({ ranges, withTime: true }, { skipsQueue: true }).then(requireTime),
+        this.#read({ ranges, withTime: true }, { skipsQueue: true }) as Promise<TimedOutput>,
       write: (write) => this.#write(write, { skipsQueue: true }),
       watch: (keys, signal) => this.#watchKeys(keys, signal),
     };
@@ -181,7 +180,6 @@ export class Connection {
     signal: AbortSignal,
   ): AsyncGenerator<WatchOutput> {
     for await (const output of this.#watch(() => ({ prefix, after }), { signal, keepsAll: true })) {
-      if (output.through === undefined && output.isCompacted !== true) throw olderNodeError();
       after = output.through ?? after;
       yield output;
     }
@@ -244,21 +242,6 @@ export class Connection {
 
 function rangesOf({ ranges = [] }: SnapshotReadOutput): readonly ReadRangeOutput[] {
   return ranges;
-}
-
-function requireTime(output: SnapshotReadOutput): TimedOutput {
-  if (output.asOf === undefined) throw olderNodeError();
-  return { ...output, asOf: output.asOf };
-}
-
-/** An older node ignores the fields that it does not know. */
-function olderNodeError(): KvError {
-  const message = "The node is too old for schedules and watches of a prefix: Upgrade all nodes.";
-  return new KvError(message, {
-    code: "route_not_found",
-    retryable: false,
-    outcome: "not_applied",
-  });
 }
 
 async function invalidRequestAsTypeError(response: Promise<Uint8Array>): Promise<Uint8Array> {

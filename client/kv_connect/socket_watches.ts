@@ -6,7 +6,7 @@ import type { SocketMessage, SocketMultiplexer } from "../connection/socket.ts";
 import { frameOf, UnreadMessages } from "./watch_frames.ts";
 
 /**
- * Sends the attempt that opens a watch, over a WebSocket if the node takes it there. The body of a
+ * Sends the attempt that opens a watch, over a WebSocket if the client has one. The body of a
  * success is the same stream as over HTTP.
  */
 export async function sendWatch(
@@ -28,10 +28,7 @@ export async function sendWatch(
     return { ...result, body: new ReadableStream(sent.source, { highWaterMark: 0 }) };
   }
   sent.source.cancel();
-  // A node of the last release lacks the operation.
-  const isUnknown = result.failure.kind === "responded" &&
-    result.failure.code === "route_not_found";
-  return isUnknown ? await send(attempt) : result;
+  return result;
 }
 
 /** The source of a watch's stream. */

@@ -46,7 +46,7 @@ export class ProxyBypass {
       const proxy = { transport: "tcp", hostname, port };
       return deno().createHttpClient({ ...this.#options, proxy });
     } catch {
-      // Older releases and some hosts of Deno lack these functions or this transport.
+      // Some hosts of Deno lack these functions or this transport.
       return null;
     }
   }

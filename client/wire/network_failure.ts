@@ -18,8 +18,7 @@ export function classifyNetworkError(
 
 function wasNotSent(error: unknown): boolean {
   const cause = directCauseOf(error);
-  // An older Deno has no cause, and the phase in the message.
-  if (cause === undefined) return String(error).includes("client error (Connect)");
+  if (cause === undefined) return false;
   // Deno (hyper) names the phase that failed, Node the system call or undici's own code.
   if (cause.message.includes("client error (Connect)")) return true;
   if ("code" in cause && cause.code === "UND_ERR_CONNECT_TIMEOUT") return true;

@@ -1,10 +1,9 @@
 // The native client and the Deno KV client of the last release at today's nodes. They run the checks that
 // stand beside them in that release, over a WebSocket and over HTTP. And today's watches at its nodes.
 
-import { assertEquals, assertGreater, assertRejects } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import { denoSocketOpener } from "@raftkv/client/runtime";
-import { KvError, openKv } from "@raftkv/denokv";
-import { RaftKV } from "@raftkv/embed";
+import { openKv } from "@raftkv/denokv";
 import { runOrThrow } from "../../tools/run.ts";
 import { Cluster } from "../support/harness/processes/cluster.ts";
 import { needs } from "../support/needs.ts";
@@ -96,38 +95,9 @@ Deno.test(
         await new Promise((resolve) => kv.listenQueue(resolve, { queue: "other" })),
         "named",
       );
-      const newer = [
-        () => kv.cron("job", "* * * * *", () => {}),
-        ...[{}, { initial: true }, { after }].map((options) => () =>
-          kv.watchPrefix([], options).getReader().read()
-        ),
-      ];
-      for (const call of newer) await assertRejects(call, KvError, "Upgrade all nodes");
-    }),
-);
-
-const OLD_LISTENER = `
-  import { openKv } from "@raftkv/denokv";
-  await using kv = await openKv({ endpoints: Deno.args, timeoutMs: 60_000 });
-  const stop = new AbortController();
-  // This claim of a dead listener makes the reaper run.
-  await kv.atomic().set(["raftkv:queue", "leases", "dead"], 100).set(["raftkv:queue", "running", "dead", "00"], { value: "own" }).commit();
-  await kv.listenQueue((value) => (console.log(value), stop.abort()), { signal: stop.signal, leaseMs: 100 });
-`;
-
-Deno.test(
-  "[system] a listener of the last release neither sees nor changes a named queue",
-  needs(historyOf(LAST_RELEASE)),
-  () =>
-    withRelease(LAST_RELEASE, async ({ directory }) => {
-      await using kv = await RaftKV.openKv({ directory: ":memory:", listen: "127.0.0.1:0" });
-      const named = ["raftkv:queue", "named", "ready"];
-      await kv.atomic().enqueue("named", { queue: "ready" }).set([...named, "leases", "dead"], 100)
-        .set([...named, "running", "dead", "00"], { value: "claimed" }).commit();
-      const before = await Array.fromAsync(kv.list({ prefix: named }));
-      await Deno.writeTextFile(`${directory}/program.ts`, OLD_LISTENER);
-      const args = ["run", "--quiet", "--no-check", "--allow-all", "program.ts", kv.node.url];
-      assertEquals((await runOrThrow(Deno.execPath(), args, { cwd: directory })).trim(), "own");
-      assertEquals(await Array.fromAsync(kv.list({ prefix: named })), before);
+      await kv.set(["changed", 1], 1);
+      const changes = kv.watchPrefix(["changed"], { after }).getReader();
+      assertEquals((await changes.read()).done, false);
+      await changes.cancel();
     }),
 );

@@ -79,7 +79,6 @@ function Dashboard({ onSignIn }: { readonly onSignIn: (token: string) => void })
         <SignedInUser name={refusal ? undefined : node?.tokenName} />
       </header>
       <main class="stack" data-page={page}>
-        {!("toHex" in Uint8Array.prototype) && <OldBrowserNotice />}
         {refusal && <SignIn refusal={refusal.message} onSignIn={onSignIn} />}
         {!refusal && !node && <ClusterHealthBanner cluster={cluster} isLive={isLive} isBrief />}
         {!refusal && node && (
@@ -100,14 +99,6 @@ function Dashboard({ onSignIn }: { readonly onSignIn: (token: string) => void })
         )}
       </main>
     </>
-  );
-}
-
-function OldBrowserNotice(): JSX.Element {
-  return (
-    <p class="notice bad" role="alert">
-      Update this browser: without <code>Uint8Array.toHex</code>, it cannot show or edit bytes.
-    </p>
   );
 }
 

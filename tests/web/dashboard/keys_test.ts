@@ -151,16 +151,6 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.click("Cancel");
   },
 
-  async "an outdated browser gets an update notice and can still save text"({ page }) {
-    await page.evaluate("delete Uint8Array.prototype.toHex");
-    await page.shows("main", /Update this browser/);
-    await page.click("Edit");
-    await page.fill("Value", "three");
-    await page.click("Save");
-    await page.shows("#key pre", /three/);
-    await page.goto(await page.evaluate("location.href"));
-  },
-
   async "the large folder of a full store is found and deleted, and writes succeed"(scene) {
     const { kv, page, show } = scene;
     // By name, the large folder is on the second page.
