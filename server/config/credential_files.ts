@@ -7,7 +7,7 @@
 import { errorMessageOf } from "@raftkv/core/error-message";
 import { ConfigError } from "./config_sources.ts";
 import { ROOT_TOKEN_SETTING } from "./root_token.ts";
-import { decodeText, EncodingError } from "./text_file.ts";
+import { decodeText } from "./text_file.ts";
 
 export { explainTlsFailure } from "./tls_failure.ts";
 
@@ -184,8 +184,7 @@ function readText({ path, source }: NamedFile, what: keyof typeof USE_BY_CONTENT
   try {
     return decodeText(loadNodeFs().readFileSync(path), USE_BY_CONTENT[what]);
   } catch (error) {
-    const advice = what === "secret" && error instanceof EncodingError ? SECRET_ADVICE : "";
-    throw new ConfigError(source, `Cannot read the ${what}: ${errorMessageOf(error)}${advice}`);
+    throw new ConfigError(source, `Cannot read the ${what}: ${errorMessageOf(error)}`);
   }
 }
 
@@ -195,9 +194,6 @@ const USE_BY_CONTENT = {
   key: "pem",
   certificate: "pem",
 } as const;
-
-const SECRET_ADVICE = ". But if a cluster of 5a10da47 uses this file, change its secret on that " +
-  "release first, since the converted file would be another secret";
 
 function parseOrThrowConfigError<T>(file: NamedFile, expected: string, attempt: () => T): T {
   try {

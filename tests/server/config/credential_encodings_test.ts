@@ -1,6 +1,6 @@
 // The encodings of the files with secrets, tokens and certificates.
 
-import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { rootCertificates } from "node:tls";
 import { readChain, readSecrets, readToken } from "@raftkv/server/credentials";
@@ -21,8 +21,7 @@ Deno.test("a secret or token is read by its byte-order mark, and refused if it h
   }
   for (const encoding of ["latin1", "utf16le"] as const) {
     const file = fileOf(files, secret, encoding);
-    const { message } = assertThrows(() => readSecrets(file), Error);
-    assertMatch(message, /neither UTF-8 .* change its secret on that release first/);
+    assertThrows(() => readSecrets(file), Error, "neither UTF-8");
     assertThrows(() => readToken(file), Error, "neither UTF-8");
   }
 });
