@@ -12,12 +12,6 @@ interface TaggedResult<Result> {
   readonly exact: Result;
 }
 
-/**
- * A result as it is sent in plain JSON. A leader of the last release adds the tagged form as
- * `exactText` while the cluster version is below 7.
- */
-type PlainResult = MachineResult<unknown> & { readonly exactText?: string };
-
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -46,9 +40,8 @@ export function encodeResult(result: MachineResult<unknown>): Uint8Array {
 
 /** @throws {DecodeError} if the bytes hold no result */
 export function decodeResult(bytes: Uint8Array): MachineResult<unknown> {
-  const json = parseJsonOrThrow(bytes) as PlainResult | TaggedResult<unknown>;
-  if ("exact" in json) return parseTaggedResult(decoder.decode(bytes));
-  return json.exactText === undefined ? json : parseTaggedResult(json.exactText);
+  const json = parseJsonOrThrow(bytes) as MachineResult<unknown> | TaggedResult<unknown>;
+  return "exact" in json ? parseTaggedResult(decoder.decode(bytes)) : json;
 }
 
 /**

@@ -35,10 +35,7 @@ export class ForwardedRequests<Body> {
   #lastRequestId = 0;
   /** The term of the latest request, and the id of the first request in that term. */
   #latest = { term: 0, firstRequestId: 1 };
-  /**
-   * Requests up to this id may have been applied unnoticed, in a snapshot or in an entry without a
-   * proposal id.
-   */
+  /** Requests up to this id may have been applied unnoticed, in a snapshot. */
   #lastUnverifiableRequestId = 0;
   #appliedTerm = 0;
 
@@ -120,11 +117,8 @@ export class ForwardedRequests<Body> {
     return this.get(requestId);
   }
 
-  /**
-   * Notes that entries up to `term` were applied without this node seeing their proposal ids,
-   * because they had none or came in a snapshot.
-   */
-  onAppliedWithoutIds(term: Term): void {
+  /** Notes that entries up to `term` came in a snapshot, which does not show their proposal ids. */
+  onSnapshotInstalled(term: Term): void {
     if (term >= this.#latest.term) this.#lastUnverifiableRequestId = this.#lastRequestId;
   }
 

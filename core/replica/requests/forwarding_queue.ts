@@ -15,8 +15,8 @@
 // 2. The receiver responds that it does not lead. The request waits for a leader again.
 // 3. The follower applies an entry of a later term without having seen the id. Terms never decrease
 //    along a log, so the request can never take effect. The follower proposes it again.
-// 4. No response comes, and the request may have been applied unnoticed, in a snapshot or in an
-//    entry without an id. Or its deadline passes. The client is told that the outcome is unknown.
+// 4. No response comes, and the request may have been applied unnoticed, in a snapshot. Or its
+//    deadline passes. The client is told that the outcome is unknown.
 //
 // Invariants (rules P-1 to P-5 and P-9 to P-11 in ../../raft/RULES.md):
 //
@@ -253,7 +253,6 @@ export class ForwardingQueue<Body> {
    * that the entry carries, or null.
    */
   onApplied({ term, proposal }: Entry): ForwardedRequest<Body> | null {
-    if (proposal === undefined) this.#forwarded.onAppliedWithoutIds(term);
     if (proposal?.sender !== this.#options.sender) return null;
     const request = this.#forwarded.requestOf(proposal.requestId, term);
     return request === undefined ? null : this.#take(request);
@@ -263,7 +262,7 @@ export class ForwardingQueue<Body> {
    * Handles an installed snapshot whose last entry is of `term`. It may contain forwarded requests.
    */
   onSnapshotInstalled(term: Term): void {
-    this.#forwarded.onAppliedWithoutIds(term);
+    this.#forwarded.onSnapshotInstalled(term);
   }
 
   /**

@@ -138,7 +138,7 @@ Deno.test("a write rejected by a stopping leader is forwarded to the next leader
 });
 
 // [P-11]
-Deno.test("after an entry without a proposal id, a forwarded write's outcome is the leader's response or else unknown", () => {
+Deno.test("after a snapshot that may contain it, a forwarded write's outcome is the leader's response or else unknown", () => {
   const applied = {
     kind: "applied",
     index: 2 as LogIndex,
@@ -153,7 +153,7 @@ Deno.test("after an entry without a proposal id, a forwarded write's outcome is 
   ];
   for (const [end, happen] of ends) {
     const { node, requestId, request } = forwarding();
-    node.commit(3, command("a")).commit(4, NOOP).wait(400);
+    node.install(9, 3).commit(4, NOOP).wait(400);
     assertEquals(node.end(requestId), null);
     happen(node, request);
     assertEquals([node.end(requestId), forwardsOf(node)], [end, []]);
@@ -240,7 +240,7 @@ Deno.test("after a leader change, a forwarded membership change succeeds if its 
     node.commit(4, NOOP).wait(100);
     assertEquals(
       [node.end(requestId), node.take("order_request").length],
-      { this: ["membership_changed", 0], other: [null, 1], none: ["unknown", 0] }[owner],
+      { this: ["membership_changed", 0], other: [null, 1], none: [null, 1] }[owner],
     );
   }
 });

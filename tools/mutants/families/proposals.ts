@@ -118,19 +118,6 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
     killer: BEHIND_SNAPSHOT,
   },
   {
-    row: "P-11",
-    bug: "a write is proposed again although an entry without an id may be it",
-    file: QUEUE,
-    anchor: "    if (proposal === undefined) this.#forwarded.onAppliedWithoutIds(term);",
-    replacement: "",
-    killer: {
-      harness: "test",
-      file: TEST,
-      name: "after an entry without a proposal id, a forwarded write's",
-      why: "Few writes without a session meet an election while entries lack ids.",
-    },
-  },
-  {
     row: "P-12",
     bug: "a client's command is appended before the rise to the oldest running version",
     file: PROPOSALS,
