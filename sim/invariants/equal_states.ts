@@ -10,7 +10,7 @@
 //
 // Exceptions:
 // - Nothing is checked once a test has made a state wrong on purpose. Among whole nodes, that holds
-//   from the moment at which `flipped-bit` or `lost-state` begins.
+//   from the moment at which `flipped-bit` begins.
 // - A machine without a hash is compared only by its snapshots and revisions.
 // - Revisions are not checked while a machine has installed a snapshot that its node's status does
 //   not show yet. The revision and the applied index then belong to different states.

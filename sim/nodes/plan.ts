@@ -18,8 +18,6 @@ export interface Plan {
   readonly joiners: number;
   /** Whether the nodes have `--heal on`. */
   readonly heals: boolean;
-  /** How long `--cluster-version-max` holds the cluster at the oldest running version. */
-  readonly versionHold: "never" | "until a rolling restart" | "always";
   /** The value of `--snapshot-log-bytes-min`. */
   readonly snapshotLogBytes: number;
   /** The size of a log segment. Small segments let a short run rotate and compact its log. */
@@ -87,12 +85,6 @@ export function drawPlan(
     joiners: size - founders,
     // Only without healing do empty members reach an election, so runs with `recover` often lack it.
     heals: prng.chance(drawn.includes("recover") ? 0.4 : 0.8),
-    // Only below version 11 can a program lose its state.
-    versionHold: drawn.includes("lost-state")
-      ? "always"
-      : new Prng(seed, "version").chance(0.2)
-      ? "until a rolling restart"
-      : "never",
     snapshotLogBytes: Math.round(prng.logUniform(2_000, 60_000)),
     segmentBytes: 16_384,
     storeMemory: drawStoreMemory(new Prng(seed, "store memory")),
@@ -126,7 +118,6 @@ export function describePlan(plan: Plan): string {
     `${plan.founders + plan.joiners} nodes`,
     ...plan.joiners > 0 ? ["grown from one"] : [],
     plan.heals ? "healing" : "heal off",
-    ...plan.versionHold === "never" ? [] : [`version held ${plan.versionHold}`],
     ...plan.hasBackups ? ["scheduled backups"] : [],
     ...plan.historyRevisions === null ? [] : ["short history"],
     ...plan.logMemoryBytes < LIMITS.logMemoryBytes

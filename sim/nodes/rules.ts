@@ -95,7 +95,6 @@ export const KV_NODE_COVERAGE_MARKS = [
   "a majority serves although a voter's log lacks another",
   "a node reports that its majority is back",
   "a rolling restart ends",
-  "the cluster version is raised",
   "a member heals",
   "a member is replaced",
   "a member is added",
@@ -179,7 +178,6 @@ export const KV_NODE_COVERAGE_MARKS = [
 export const CUSTOM_MACHINE_COVERAGE_MARKS = [
   "a bare majority serves",
   "a rolling restart ends",
-  "the cluster version is raised",
   "a member heals",
   "a member is replaced",
   "a member is added",
@@ -190,7 +188,6 @@ export const CUSTOM_MACHINE_COVERAGE_MARKS = [
   "the version of the machine is raised",
   "a command outlives the version of its node",
   "a release without the cluster's version stops",
-  "a corrected program gets its lost state back",
 ] as const;
 
 /** The situations that a large batch under lasting slowness (`--liveness`) must reach. */

@@ -29,6 +29,8 @@ export const RECORDINGS: readonly RecordingSource[] = [
   "v7/13c6f511",
   "v8/cluster",
   "v9/cluster",
+  "v10/cluster",
+  "v10/5a10da47",
 ].map((name) => ({ name, read: () => readRecordedFiles(new URL(`${name}/`, GOLDEN)) }));
 
 async function readRecordedFiles(set: URL): Promise<RecordedFiles> {

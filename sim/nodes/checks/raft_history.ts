@@ -11,11 +11,8 @@ import {
 } from "@raftkv/core/raft";
 import { InvariantChecker, type ObservableNode } from "@raftkv/sim";
 
-/**
- * The names of the faults that corrupt a node's state on purpose, after which states are not
- * compared.
- */
-const STATE_CORRUPTING_FAULTS = ["lost-state", "flipped-bit"];
+/** The fault that corrupts a node's state on purpose, after which states are not compared. */
+const STATE_CORRUPTING_FAULT = "flipped-bit";
 
 /**
  * The circumstances of a node's start. Those of a store's first node configure the store's checker.
@@ -61,7 +58,7 @@ export class SharedInvariantChecker {
       start: this.#recorded?.base ?? start,
       committed: this.#recorded?.entries ?? [],
       windows: DEFERRING_FLOW_CONTROL,
-      statesMayDiffer: () => STATE_CORRUPTING_FAULTS.some((name) => begun.has(name)),
+      statesMayDiffer: () => begun.has(STATE_CORRUPTING_FAULT),
     });
   }
 

@@ -26,12 +26,10 @@ import { type Backup, type Procedure, type ProcedureRun, resultOrFailure } from 
 export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
   {
     name: "rolling-restart",
-    what: "each member takes a snapshot and restarts, which may lift --cluster-version-max",
+    what: "each member takes a snapshot and restarts",
     share: 0.6,
     async run(job) {
       const { site, operator, prng } = job;
-      const { "cluster-version-max": versionMax, ...lifted } = site.flags;
-      if (site.plan.versionHold === "until a rolling restart") site.flags = lifted;
       for (const member of prng.shuffled(site.members)) {
         if (prng.chance(0.7)) {
           await resultOrFailure(operator.curl(member).request("POST", "/v1/snapshot"));
@@ -45,8 +43,6 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
         job.machines.delete(member);
       }
       site.world.hit("a rolling restart ends");
-      const version = site.leader?.run?.node?.service.clusterVersion ?? 0;
-      if (version > Number(versionMax)) site.world.hit("the cluster version is raised");
     },
   },
   {

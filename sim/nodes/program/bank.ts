@@ -7,17 +7,8 @@
 // - Version 1 charges no fee, and its state is plain JSON.
 // - Version 2 charges a fee, and its state has types that JSON cannot hold.
 // - Version 3 doubles the fee, and mutates the state in place.
-//
-// Every release has a deliberate bug until it is corrected: after a refund, `apply` returns no
-// state. Runs with refunds are held at cluster version 10, where the next payment then starts from an
-// empty state.
 
-import {
-  type Applied,
-  type ApplyContext,
-  type DefinedStateMachine,
-  defineStateMachine,
-} from "@raftkv/embed";
+import { type ApplyContext, type DefinedStateMachine, defineStateMachine } from "@raftkv/embed";
 
 /**
  * The newest release of the simulated bank program. Release N supports state machine versions 1 to
@@ -28,7 +19,6 @@ export const NEWEST_BANK_RELEASE = 3;
 /** The command of the state machine. Each payment has a unique id. */
 export interface Payment {
   readonly id: string;
-  /** The amount of the payment. It is negative for a refund. */
   readonly amount: number;
 }
 
@@ -61,31 +51,21 @@ export function receiptsOf({ receipts }: BankState): ReadonlyMap<string, Receipt
   return receipts instanceof Map ? receipts : new Map(Object.entries(receipts));
 }
 
-/** Options of {@linkcode defineBankStateMachine}. */
-interface BankOptions {
-  /** Whether the deliberate bug is fixed, so that `apply` returns the state after a refund too. */
-  readonly isCorrected: boolean;
-  /** Called with the context of each applied command. */
-  readonly onApply: (context: ApplyContext) => void;
-  /** Called when `apply` returns no state. */
-  readonly onLoss: () => void;
-}
-
-/** Returns the bank's state machine as this release of the program defines it. */
+/**
+ * Returns the bank's state machine as this release of the program defines it.
+ *
+ * @param onApply Called with the context of each applied command.
+ */
 export function defineBankStateMachine(
   release: number,
-  { isCorrected, onApply, onLoss }: BankOptions,
+  onApply: (context: ApplyContext) => void,
 ): BankStateMachine {
-  const initial = (): BankState => ({ receipts: {}, total: 0 });
   return defineStateMachine({
     versions: Array.from({ length: release }, (_, at) => at + 1),
-    initial,
+    initial: (): BankState => ({ receipts: {}, total: 0 }),
     apply(books, payment: Payment, context) {
       onApply(context);
-      const applied = applyPayment(books ?? initial(), payment, context);
-      if (isCorrected || payment.amount >= 0) return applied;
-      onLoss();
-      return { result: applied.result } as Applied<BankState, Receipt>;
+      return applyPayment(books, payment, context);
     },
     query: (books) => books,
   });

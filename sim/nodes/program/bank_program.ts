@@ -15,8 +15,8 @@
 // 3. It starts from revision 30, and applies the later commands again. That breaks I67.
 //
 // Exceptions:
-// - I67 is not checked for a stop at which the node could not save its state: its program had lost
-//   the state, or its disk refused the last batch or the snapshot, or had failed.
+// - I67 is not checked for a stop at which the node could not save its state: its disk refused the
+//   last batch or the snapshot, or had failed.
 // - I67 is not checked on a directory that was ever corrupted, which may have lost that snapshot.
 
 import { ApiError } from "@raftkv/core/api";
@@ -55,8 +55,6 @@ export class BankProgram implements Application {
   readonly installed = new Map<Machine, number>();
   /** The highest version under which any node has applied a command. */
   version = 1;
-  /** Whether processes that start from now on have the fix for the refund bug of `bank.ts`. */
-  isCorrected = false;
   /** Returns the members that must all support a version before the cluster uses it. */
   members: () => Iterable<Machine> = () => [];
   readonly #world: World;
@@ -96,18 +94,7 @@ export class BankProgram implements Application {
       lastVersion = version;
       if (version > this.version && !host.isStray) this.#onNewVersion(version);
     };
-    let hasLostState = false;
-    const onLoss = () => {
-      hasLostState = true;
-      // Without its state, the node must also refuse a request for a snapshot.
-      host.expectedReports = ["apply returned no state", "The snapshot would not load"];
-    };
-    host.expectedReports = [];
-    const bank = defineBankStateMachine(release, {
-      isCorrected: this.isCorrected,
-      onApply,
-      onLoss,
-    });
+    const bank = defineBankStateMachine(release, onApply);
     const machine = bank.create();
     const node = await startMachine(machine, options.config, {
       ...options,
@@ -123,7 +110,7 @@ export class BankProgram implements Application {
     this.#checkNoReplay(host, machine.revision);
     this.#processes.set(run, { run, release, bank, machine, node });
     const onStopped = () => {
-      const couldSave = !hasLostState && !run.hasDiskFailed && !past.ledger?.wasLastBatchRefused;
+      const couldSave = !run.hasDiskFailed && !past.ledger?.wasLastBatchRefused;
       if (couldSave) this.#stoppedAt.set(past, machine.revision);
     };
     node.node.finished.then(onStopped, () => {});

@@ -50,11 +50,6 @@ export class PaymentLoad implements FaultPhaseClientLoad {
   readonly open = new Set<{ readonly what: string }>();
   /** The number of calls that have succeeded. */
   answered = 0;
-  /**
-   * Whether some payments are refunds, which make an uncorrected program lose its state. Queries
-   * stop while this is set, because they would see that loss.
-   */
-  hasRefunds = false;
   readonly #site: VirtualCluster;
   readonly #program: BankProgram;
   readonly #name: string;
@@ -74,7 +69,7 @@ export class PaymentLoad implements FaultPhaseClientLoad {
     if (this.#isVersionDue() && !this.#isRacing) return await this.#raceVersion();
     const machine = this.#prng.pick([...this.#site.members].filter(({ isStray }) => !isStray));
     if (machine === undefined) return;
-    await (this.hasRefunds || this.#prng.chance(0.75) ? this.#pay(machine) : this.#query(machine));
+    await (this.#prng.chance(0.75) ? this.#pay(machine) : this.#query(machine));
   }
 
   endWatches(): void {}
@@ -139,7 +134,7 @@ export class PaymentLoad implements FaultPhaseClientLoad {
 
   async #pay(machine: Machine): Promise<void> {
     const id = `${this.#name} ${this.#attempts.size + 1}`;
-    const amount = Math.ceil(this.#prng.between(this.hasRefunds ? -10 : 0, 100));
+    const amount = Math.ceil(this.#prng.between(0, 100));
     const attempt: PaymentAmountAndOutcome = { amount, end: "unknown" };
     this.#attempts.set(id, attempt);
     const process = this.#program.processOf(machine);

@@ -3,10 +3,8 @@
 //
 // 1. The cluster goes through a storm: the faults and most operator procedures of the key-value
 //    store, and upgrades of the program, begin at random times.
-// 2. In some runs, a bug then makes the program lose its state. The operator installs a corrected
-//    program, which must get the state back.
-// 3. All members must have the same state, and it must match the results of the payments.
-// 4. In some runs, the operator restores a backup on all members, and a second storm follows.
+// 2. All members must have the same state, and it must match the results of the payments.
+// 3. In some runs, the operator restores a backup on all members, and a second storm follows.
 
 import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
@@ -16,13 +14,12 @@ import { CORRUPT_DISK_PROCEDURE } from "../operator/damage.ts";
 import { downloadAndCheckBackup, MAINTENANCE_PROCEDURES } from "../operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "../operator/members.ts";
 import type { ProcedureRun } from "../operator/operator.ts";
-import { stopAndDisableNode } from "../operator/repair.ts";
 import { restoreAll } from "../operator/restore.ts";
 import { drawPlan, type OptionalRunFeature, type Plan } from "../plan.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
 import { buildSeedReport, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
-import { type BankState, receiptsOf } from "./bank.ts";
+import type { BankState } from "./bank.ts";
 import { BankProgram } from "./bank_program.ts";
 import { PaymentLoad } from "./payments.ts";
 import { RELEASE_PROCEDURES } from "./releases.ts";
@@ -44,19 +41,12 @@ const RESTORE_FEATURE: OptionalRunFeature = {
   share: 0.25,
 };
 
-const LOST_STATE_FEATURE: OptionalRunFeature = {
-  name: "lost-state",
-  what: "the program loses its state, goes on under faults, and is corrected",
-  share: 0.25,
-};
-
 /** The faults, procedures and other optional parts that the plan of a run may enable. */
 export const FEATURES: readonly OptionalRunFeature[] = [
   ...FAULTS,
   ...PROCEDURES_SHARED_WITH_KV,
   ...RELEASE_PROCEDURES,
   RESTORE_FEATURE,
-  LOST_STATE_FEATURE,
 ];
 
 /** Derives the plan of a run with a custom state machine from its seed. */
@@ -117,38 +107,13 @@ class Run {
     const payments = new PaymentLoad(this.#site, this.#program, name);
     await this.#storm.run(payments, { name, stormMs });
     await checkRevisionAndVotersAgree(this.#site);
-    if (this.#site.plan.faults.includes(LOST_STATE_FEATURE.name) && !this.#program.isCorrected) {
-      await this.#loseStateAndCorrect(payments, stormMs / 2);
-    }
     const books = await this.#storm.finish("inspection", async (job) => {
       await this.#awaitVersion(job);
       return await this.#read(job);
     });
     payments.checkFinalState(books);
-    if (receiptsOf(books).values().some(({ charged }) => charged < 0)) {
-      this.#site.world.hit("a corrected program gets its lost state back");
-    }
     this.answered += payments.answered;
     return books;
-  }
-
-  /**
-   * Triggers the bank's refund bug during a fault phase without operator procedures. It then
-   * restarts all members with the corrected program, as "Snapshots" in
-   * docs/guides/state-machines.md describes.
-   */
-  async #loseStateAndCorrect(payments: PaymentLoad, stormMs: number): Promise<void> {
-    const site = this.#site;
-    site.begun.add(LOST_STATE_FEATURE.name);
-    payments.hasRefunds = true;
-    await new Storm(site, []).run(payments, { name: LOST_STATE_FEATURE.name, stormMs });
-    await this.#storm.finish("correction", async (job) => {
-      for (const machine of site.members) await stopAndDisableNode(job, machine);
-      this.#program.isCorrected = true;
-      for (const machine of site.members) machine.start();
-      for (const machine of site.members) await job.ready(machine);
-    });
-    await checkRevisionAndVotersAgree(site);
   }
 
   /** Waits until the members use the newest version that all of them support. */

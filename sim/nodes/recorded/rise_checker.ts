@@ -10,7 +10,7 @@
 // A violation:
 // 1. A node saves a snapshot at version 2, and restarts.
 // 2. It raises the version while it loads that snapshot.
-// 3. It applies the next recorded entry with the meaning of version 10, which breaks I53.
+// 3. It applies the next recorded entry with the meaning of version 11, which breaks I53.
 //
 // Exceptions:
 // - A recorded lease and its keys may be gone if the lease had less than an hour left.

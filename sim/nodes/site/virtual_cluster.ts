@@ -8,7 +8,6 @@
 //
 // A stray is a node whose data directory does not belong to the current store.
 
-import { OLDEST_RUNNING_VERSION } from "@raftkv/core";
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
 import type { ReplicaLoopParts } from "@raftkv/server";
 import { StoredFiles } from "@raftkv/sim";
@@ -45,8 +44,8 @@ export class VirtualCluster {
   store: Store;
   /**
    * The names of the faults and of the procedures of a fault phase that have begun, and
-   * `flipped-bit` and `lost-state` once they begin to corrupt a state. A check may excuse a failure
-   * only with one of these, and not with one that the plan merely allows.
+   * `flipped-bit` once it begins to corrupt a state. A check may excuse a failure only
+   * with one of these, and not with one that the plan merely allows.
    */
   readonly begun = new Set<string>();
   /** The machines that the fault `wrong-clock` has ever struck. `clock-jump` adds none. */
@@ -343,9 +342,6 @@ function sharedFlags(plan: Plan): Flags {
     ...plan.historyRevisions === null
       ? {}
       : { "history-revisions-max": `${plan.historyRevisions}` },
-    ...plan.versionHold === "never"
-      ? {}
-      : { "cluster-version-max": `${OLDEST_RUNNING_VERSION.state}` },
     ...plan.hasBackups ? BACKUP_FLAGS : {},
   };
 }

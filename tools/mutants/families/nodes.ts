@@ -296,10 +296,12 @@ export const NODES: readonly Mutant[] = [
     file: "server/machine/program_machine.ts",
     anchor: "if (mistake !== null) {",
     replacement: "if (false) {",
-    killer: machineSeeds(["I20", "I45", "I61"], {
-      only: ["lost-state", "stop"],
-      plan: ["1 nodes"],
-    }),
+    killer: {
+      harness: "test",
+      file: "server/machine/lost_state_test.ts",
+      name: "after apply returned no state in an entry of cluster version 10",
+      why: "Only an old entry loses the state, and the simulator has no old logs of a program.",
+    },
   },
   {
     row: "own 240",

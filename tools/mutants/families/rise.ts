@@ -44,7 +44,7 @@ export const RISE: readonly Mutant[] = [
     bug: "the rise drops the roles and tokens of an older state",
     file: "core/kv/apply/store_commands.ts",
     anchor: "state.version = Math.max(state.version, version);",
-    replacement: "if (version === 10 && state.version < 10) " +
+    replacement: "if (version === 11 && state.version < 11) " +
       "Object.assign(state, { auth: new state.auth.constructor() }); " +
       "state.version = Math.max(state.version, version);",
     killer: nodeSeeds(["I95"], OLD_DIRECTORIES),
