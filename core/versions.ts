@@ -85,7 +85,7 @@ export const VERSIONS: Readonly<Record<VersionName, StateAndPeerVersion>> = {
  * The oldest version at which a cluster accepts commands. Nodes link only from its peer protocol on,
  * so a leader raises an older state to it without asking the members.
  */
-export const OLDEST_RUNNING_VERSION: StateAndPeerVersion = VERSIONS.contentHashes;
+export const OLDEST_RUNNING_VERSION: StateAndPeerVersion = VERSIONS.safeRetries;
 
 /** The newest version that this release reads. */
 export const LATEST_VERSION: StateAndPeerVersion = Object.values(VERSIONS).at(-1)!;

@@ -77,8 +77,7 @@ class Journal extends AsyncDisposableStack {
     const refused = (refusal: "throw" | "return nothing") =>
       members[0]!.propose({ name: "further", refusal });
     await assertRejects(() => refused("throw"), CommandRefused);
-    // The class of this error depends on the cluster version, which may be about to rise.
-    await assertRejects(() => refused("return nothing"), Error, "apply");
+    await assertRejects(() => refused("return nothing"), TypeError, "apply returned no state");
     const receipt = await members[0]!.propose({ name: "further" });
     assertEquals(receipt.version, this.#versions.at(-1));
     this.lines.push(lineOf(receipt));

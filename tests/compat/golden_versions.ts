@@ -6,7 +6,7 @@ import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { until } from "../support/harness/until.ts";
 
 /** A leader raises an older state to this version without asking the members. */
-const OLDEST_RUNNING_VERSION = 10;
+const OLDEST_RUNNING_VERSION = 11;
 
 /**
  * Checks the version of a cluster that has applied a command, and one of whose members has not started.

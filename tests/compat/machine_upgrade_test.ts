@@ -7,13 +7,18 @@ import { Places } from "../server/machine/releases.ts";
 import { needs } from "../support/needs.ts";
 import { type JournalCommand, journalOf, lineOf, type Receipt } from "./journal.ts";
 import { installJournal, JournalProcess } from "./journal_process.ts";
-import { historyOf, LAST_RELEASE, LAST_RELEASE_CLUSTER_VERSION, withRelease } from "./release.ts";
+import {
+  historyOf,
+  LAST_RELEASE,
+  LAST_RELEASE_CLUSTER_VERSION,
+  LAST_RELEASE_OLDEST_VERSION,
+  withRelease,
+} from "./release.ts";
 
 /** Three commands with it make a snapshot due. */
 const PADDING = "x".repeat(400_000);
 
-// Before cluster version 7, the release has other forms of results and snapshots.
-for (const clusterVersion of [2, LAST_RELEASE_CLUSTER_VERSION]) {
+for (const clusterVersion of [LAST_RELEASE_OLDEST_VERSION, LAST_RELEASE_CLUSTER_VERSION]) {
   Deno.test(
     `[system] a custom state machine held at cluster version ${clusterVersion} survives a rolling upgrade from the last release, and a member's downgrade`,
     needs(historyOf(LAST_RELEASE)),

@@ -11,6 +11,9 @@ export const LAST_RELEASE = "da756572";
 /** The newest cluster version that {@linkcode LAST_RELEASE} knows. */
 export const LAST_RELEASE_CLUSTER_VERSION = 11;
 
+/** The lowest cluster version at which {@linkcode LAST_RELEASE} can hold a cluster. */
+export const LAST_RELEASE_OLDEST_VERSION = 10;
+
 /** Returns a file with what {@linkcode LAST_RELEASE} accepts or answers. */
 export function promised(name: string): URL {
   return new URL(`promised/${LAST_RELEASE}/${name}`, import.meta.url);

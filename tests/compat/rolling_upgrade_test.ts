@@ -1,13 +1,8 @@
 // A cluster that changes between the last release and today's code, node by node, while clients of both write.
 
-import {
-  assertEquals,
-  assertGreater,
-  assertLessOrEqual,
-  assertMatch,
-  assertNotEquals,
-} from "@std/assert";
+import { assertEquals, assertGreater, assertLessOrEqual } from "@std/assert";
 import { connect } from "@raftkv/client";
+import { OLDEST_RUNNING_VERSION } from "@raftkv/core";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { Cluster } from "../support/harness/processes/cluster.ts";
 import { contentsOf } from "../process/contents.ts";
@@ -18,6 +13,7 @@ import {
   importBundled,
   LAST_RELEASE,
   LAST_RELEASE_CLUSTER_VERSION,
+  LAST_RELEASE_OLDEST_VERSION,
   withRelease,
 } from "./release.ts";
 import { Writers } from "./writers.ts";
@@ -25,9 +21,6 @@ import { openRemote } from "../support/harness/protocols/open_deno_kv.ts";
 import { needs } from "../support/needs.ts";
 
 const SMALL_LOG = ["--snapshot-log-bytes-min", "30000"];
-
-/** The lowest cluster version at which the last release can hold a cluster. */
-const HELD_VERSION = 2;
 
 Deno.test(
   "[system] a rolling upgrade from the last release loses and duplicates no write",
@@ -47,11 +40,13 @@ Deno.test(
   () => withRelease(LAST_RELEASE, ({ main }) => downgrade(main)),
 );
 
-Deno.test(
-  "[system] a cluster at the latest version refuses the last release, and names the remedy",
-  needs(historyOf(LAST_RELEASE)),
-  () => withRelease(LAST_RELEASE, ({ main }) => refuse(main)),
-);
+Deno.test("the last release knows the latest cluster version", () => {
+  assertEquals(
+    LAST_RELEASE_CLUSTER_VERSION,
+    STATE_VERSIONS.latest,
+    "Replace this test by one in which the later version refuses the last release, and names the remedy",
+  );
+});
 
 async function upgrade(main: string): Promise<void> {
   await using cluster = await Cluster.start(SMALL_LOG, { main });
@@ -73,7 +68,7 @@ async function upgrade(main: string): Promise<void> {
   await beAway(second, { cluster, main: MAIN });
   await database.delete(["a"]);
   await until("the latest version", async () => await versionAt(second) === STATE_VERSIONS.latest);
-  // The first snapshot and the first entries of that version.
+  // Both the sender and the receiver of this snapshot run today's code.
   await beAway(first, { cluster, main: MAIN });
 
   await assertNoWriteLost(cluster, writers);
@@ -81,53 +76,33 @@ async function upgrade(main: string): Promise<void> {
   await database.set(["a"], 1);
 }
 
-async function refuse(main: string): Promise<void> {
-  await using cluster = await Cluster.start([]);
-  // The node with the lower id dials.
-  const [node, peer] = cluster.nodes as [ServedNode, ServedNode];
-  for (const each of cluster.nodes) {
-    await until("the latest version", async () => await versionAt(each) === STATE_VERSIONS.latest);
-  }
-  await node.stop();
-  node.main = main;
-  node.start();
-  const { code, said } = await node.ended();
-  assertNotEquals(code, 0);
-  assertMatch(said, /Its format is 11, the newest known here is 10/);
-
-  // Without the data, the release starts, and gets no link.
-  await Deno.remove(node.dataDir, { recursive: true });
-  node.start();
-  await peer.report(
-    "the remedy",
-    (report) => "reason" in report && `${report.reason}`.includes("upgrade the older one"),
-  );
-  await node.ended();
-}
-
 async function upgradeHeld(main: string): Promise<void> {
   // The leader must change only when the test moves it, since the first new one raises the version.
-  await using cluster = await Cluster.startSteady([...SMALL_LOG, ...holding(HELD_VERSION)], {
+  await using cluster = await Cluster.startSteady([
+    ...SMALL_LOG,
+    ...holding(LAST_RELEASE_OLDEST_VERSION),
+  ], {
     main,
   });
   await using writers = await startWriters(cluster, main);
   const [leader, first, second] = await leaderFirst(cluster);
-  // Version 2 begins with the first command that needs it.
   using database = await openRemote(first.url);
   await database.set(["a"], 1);
-  assertEquals(await versionAt(first), HELD_VERSION);
+  assertEquals(await versionAt(first), LAST_RELEASE_OLDEST_VERSION);
   const upgraded = { cluster, main: MAIN, flags: holding(STATE_VERSIONS.latest) };
 
   // A new follower installs a snapshot of the old version, and forwards writes to the old leader.
   await beAway(first, upgraded);
   await writers.more(100);
-  assertEquals(await versionAt(first), HELD_VERSION);
+  assertEquals(await versionAt(first), LAST_RELEASE_OLDEST_VERSION);
 
   // The old members follow the rise in spite of their setting, also after a restart with it.
   await first.client.moveLeader(first.id);
   await writers.more(100);
   await cluster.settled();
-  for (const node of cluster.nodes) assertEquals(await versionAt(node), 10);
+  for (const node of cluster.nodes) {
+    assertEquals(await versionAt(node), OLDEST_RUNNING_VERSION.state);
+  }
   await beAway(second, { cluster, main });
   await second.client.moveLeader(second.id);
   await writers.more(100);

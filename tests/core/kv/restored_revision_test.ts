@@ -32,7 +32,7 @@ class Leader {
 
   /** Applies at most `count` maintenance commands. The leader's own clock is always wrong. */
   maintain(timeMs: number, changes: Partial<LeaderTime> = {}, count = 4): this {
-    const time = { term: 1, timeMs: 0, stateVersion: 10, random: Math.random };
+    const time = { term: 1, timeMs: 0, stateVersion: 11, random: Math.random };
     const known = { hasAppliedEarlierTerms: true, quorumTime: { timeMs, revision: 0 } };
     for (let applied = 0; applied < count; applied++) {
       const payload = this.machine.maintenance({ ...time, ...known, ...changes });

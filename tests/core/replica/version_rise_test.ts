@@ -7,11 +7,11 @@ import { line } from "../../support/core/journal_machine.ts";
 import { entries } from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness, type ReplicaHarnessOptions } from "../../support/core/replica_harness.ts";
 
-/** A replica of three whose state has version 9 until it applies a line such as "version 10". */
+/** A replica of three whose state has version 10 until it applies a line such as "version 11". */
 function outdated(options?: ReplicaHarnessOptions): ReplicaHarness {
   const harness = new ReplicaHarness(options);
   const version = () =>
-    Number(harness.machine.lines.findLast((text) => text.startsWith("version "))?.slice(8) ?? 9);
+    Number(harness.machine.lines.findLast((text) => text.startsWith("version "))?.slice(8) ?? 10);
   Object.defineProperty(harness.machine, APPLIED_VERSION, { get: version });
   Object.assign(harness.machine, {
     maintenance: ({ stateVersion = 0 }: LeaderTime) =>
@@ -31,15 +31,15 @@ function settle(harness: ReplicaHarness): void {
 }
 
 // [P-12]
-Deno.test("a leader holds its own clients' and forwarded commands until it has applied version 10", () => {
+Deno.test("a leader holds its own clients' and forwarded commands until it has applied version 11", () => {
   const harness = outdated().elect();
   const own = harness.propose("own", 60_000);
   const forwarded = { sender: 7, requestId: 1, term: harness.replica.term, isTraced: false };
   harness.receive("n2", { type: "forward_request", ...forwarded, payload: line("forwarded") });
   harness.wait(100);
-  assertEquals([commandsOf(harness), harness.end(own)], [["version 10"], null]);
+  assertEquals([commandsOf(harness), harness.end(own)], [["version 11"], null]);
   settle(harness);
-  assertEquals(harness.machine.lines, ["version 10", "own", "forwarded"]);
+  assertEquals(harness.machine.lines, ["version 11", "own", "forwarded"]);
   assertEquals(harness.end(own), "applied");
 });
 
@@ -48,7 +48,7 @@ Deno.test("a held command fails without an entry if the rise does not commit by 
   const harness = outdated().elect();
   const request = harness.propose("late", 300);
   assertEquals([harness.wait(400).end(request), commandsOf(harness)], ["overloaded", [
-    "version 10",
+    "version 11",
   ]]);
 });
 
@@ -58,24 +58,24 @@ Deno.test("uncommitted entries of an earlier term are applied before the rise", 
   const harness = outdated({ term: 1, stored }).elect();
   harness.propose("new", 60_000);
   settle(harness);
-  assertEquals(harness.machine.lines, ["old", "version 10", "new"]);
+  assertEquals(harness.machine.lines, ["old", "version 11", "new"]);
 });
 
 // [P-12]
-Deno.test("the rise to version 10 waits for no report, and that to a later version for all", () => {
-  const harness = outdated({ reporting: { stateVersion: 11 } }).elect();
+Deno.test("the rise to version 11 waits for no report, and that to a later version for all", () => {
+  const harness = outdated({ reporting: { stateVersion: 12 } }).elect();
   const report = (peer: string) => {
     const { message } = harness.sent.findLast(({ to, message }) =>
       to === peer && message.type === "report_request"
     )!;
     const { requestId } = message as { requestId: number };
-    const facts = { timeMs: 0, stateVersion: 11, quotaBytes: 0 };
+    const facts = { timeMs: 0, stateVersion: 12, quotaBytes: 0 };
     settle(harness.receive(peer, { type: "report_response", requestId, ...facts }));
   };
   settle(harness);
-  assertEquals(harness.machine.lines, ["version 10"]);
+  assertEquals(harness.machine.lines, ["version 11"]);
   report("n2");
-  assertEquals(harness.machine.lines, ["version 10"]);
+  assertEquals(harness.machine.lines, ["version 11"]);
   report("n3");
-  assertEquals(harness.machine.lines, ["version 10", "version 11"]);
+  assertEquals(harness.machine.lines, ["version 11", "version 12"]);
 });

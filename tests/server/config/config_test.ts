@@ -97,7 +97,7 @@ Deno.test("for every setting, flags override environment variables, which overri
     "election-timeout-ms-max": ["5001", "5002", "5003"],
     "lease-drift-ms": ["1", "2", "3"],
     "snapshot-log-bytes-min": ["1", "2", "3"],
-    "cluster-version-max": ["10", "10", "10"],
+    "cluster-version-max": ["11", "11", "11"],
     "backup-dir": ["a", "b", "c"],
     "backup-interval-ms": ["1001", "1002", "1003"],
     "backup-keep": ["1", "2", "3"],
@@ -159,10 +159,10 @@ Deno.test("for every setting, flags override environment variables, which overri
   }
 });
 
-Deno.test("--cluster-version-max below 10 is refused with the remedy, from a flag or a variable", () => {
+Deno.test("--cluster-version-max below 11 is refused with the remedy, from a flag or a variable", () => {
   for (
     const given of [
-      { flags: { "cluster-version-max": "9" } },
+      { flags: { "cluster-version-max": "10" } },
       { env: { RAFTKV_CLUSTER_VERSION_MAX: "2" } },
     ]
   ) assertThrows(() => load(given), ConfigError, "take a backup and remove the setting");

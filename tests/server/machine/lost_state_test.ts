@@ -11,8 +11,10 @@ import {
 import { DecodeError } from "@raftkv/core/codec";
 import { verifiedSlices } from "@raftkv/core/replica";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
+import { openStore, readIdentity } from "@raftkv/storage";
 import type { AnyProgramMachine } from "../../../server/machine/program_machine.ts";
 import { until } from "../../support/harness/until.ts";
+import { batchOf, positionOf } from "../../support/storage/fixtures.ts";
 import { entryOf, Places, SECRET, shellAt, versionEntryOf } from "./releases.ts";
 
 /** Returns a list of words. `mistakes` replace its functions, without a check of their types. */
@@ -45,40 +47,72 @@ const MISTAKES = {
   "apply returned no state": NO_STATE,
   "apply returned a promise": slipping(() => Promise.reject(new Error("Late"))),
   "apply returned a promise as the state": slipping(() => ({ state: Promise.resolve([]) })),
-  "snapshot returned a string": {
-    snapshot(words: string[]) {
-      const text = JSON.stringify(words);
-      return words.at(-1) === "slip" ? text : new TextEncoder().encode(text);
-    },
-  },
 };
 
 for (const [reason, mistakes] of Object.entries(MISTAKES)) {
-  Deno.test(`after ${reason} at cluster version 10, the node reports it, writes no snapshot, and recovers by log replay on restart`, async () => {
+  Deno.test(`after ${reason} in an entry of cluster version 10, the node reports it, writes no snapshot, and recovers by log replay on restart`, async () => {
     await using places = new Places();
-    const shell = shellAt(places.urlOf(0));
-    const held = { ...places.listening(), clusterVersionMax: 10 };
-    {
-      await using group = await RaftKV.openMachine(listOf(), held);
-      await group.propose("saved");
-    }
-    const snapshots = places.filesOf("snapshot");
-    {
-      await using group = await RaftKV.openMachine(listOf(mistakes), held);
-      await group.propose("slip");
-      await until("the report", () => places.errors.length > 0);
-      await group.propose("later");
-      assertEquals(places.errors.map((error) => error.includes(reason)), [true]);
-      assertEquals(await takeSnapshot(group.node.url), 500);
-      assertStringIncludes((await shell(`snapshot save ${places.root}/backup`)).stderr, reason);
-      const health = await shell("health --fail-on critical");
-      assertEquals([health.code, health.stdout.includes(reason)], [1, true]);
-    }
-    assertEquals(places.filesOf("snapshot"), snapshots);
-    await using group = await RaftKV.openMachine(listOf(), places.listening());
-    assertEquals(await group.query(), ["saved", "slip", "later"]);
-    assertEquals(await takeSnapshot(group.node.url), 200);
+    await writeOldLog(places, ["saved", "slip"]);
+    await assertLossAndRecovery(places, { reason, mistakes });
   });
+}
+
+Deno.test("after snapshot returned a string, the node reports it, writes no snapshot, and recovers by log replay on restart", async () => {
+  await using places = new Places();
+  {
+    await using group = await RaftKV.openMachine(listOf(), places.listening());
+    await group.propose("saved");
+  }
+  const snapshot = (words: string[]) => {
+    const text = JSON.stringify(words);
+    return words.at(-1) === "slip" ? text : new TextEncoder().encode(text);
+  };
+  const reason = "snapshot returned a string";
+  await assertLossAndRecovery(places, { reason, mistakes: { snapshot }, words: ["slip"] });
+});
+
+/** Leaves a directory at cluster version 10, with the first word in its snapshot and the others in its log. */
+async function writeOldLog(places: Places, [first, ...others]: readonly string[]): Promise<void> {
+  const list = listOf();
+  const old = list.create();
+  for (const entry of [versionEntryOf(10), entryOf(list.encode(first!))]) old.apply(entry);
+  await places.restore(old);
+  const { directory } = places.listening();
+  const store = await openStore(directory, (await readIdentity(directory))!);
+  const { index, term } = store.recovered.snapshot!.last;
+  await store.append(batchOf(others.map((word, at) => ({
+    ...entryOf(list.encode(word)),
+    ...positionOf(index + 1 + at, term),
+  }))));
+  await store.close();
+}
+
+/** Starts a program with `mistakes` and proposes `words`. Then it starts the corrected program. */
+async function assertLossAndRecovery(
+  places: Places,
+  { reason, mistakes, words = [] }: {
+    readonly reason: string;
+    readonly mistakes: object;
+    readonly words?: readonly string[];
+  },
+): Promise<void> {
+  const shell = shellAt(places.urlOf(0));
+  const snapshots = places.filesOf("snapshot");
+  {
+    await using group = await RaftKV.openMachine(listOf(mistakes), places.listening());
+    for (const word of words) await group.propose(word);
+    await until("the report", () => places.errors.length > 0);
+    await group.propose("later");
+    assertEquals(places.errors.map((error) => error.includes(reason)), [true]);
+    assertEquals(await takeSnapshot(group.node.url), 500);
+    assertStringIncludes((await shell(`snapshot save ${places.root}/backup`)).stderr, reason);
+    const health = await shell("health --fail-on critical");
+    assertEquals([health.code, health.stdout.includes(reason)], [1, true]);
+  }
+  assertEquals(places.filesOf("snapshot"), snapshots);
+  await using group = await RaftKV.openMachine(listOf(), places.listening());
+  assertEquals(await group.query(), ["saved", "slip", "later"]);
+  assertEquals(await takeSnapshot(group.node.url), 200);
 }
 
 const STATELESS_RETURNS: Readonly<Record<string, () => unknown>> = {

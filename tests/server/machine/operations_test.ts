@@ -1,12 +1,9 @@
 // The commands and routes of operators, at the node of a program's own machine.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { concatBytes } from "@raftkv/core/bytes";
 import { appliedVersionOf } from "@raftkv/core";
-import { configurationOf, type NodeId } from "@raftkv/core/raft";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { openStore, readIdentity } from "@raftkv/storage";
-import { encodeBackup } from "../../../storage/tools/backup.ts";
 import { deriveMemberToken } from "../../../server/auth/tokens.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
@@ -135,21 +132,10 @@ Deno.test("manual and scheduled backups both restore a custom machine's state an
 Deno.test("snapshot restore keeps the cluster version of an old machine backup, and the first leader raises it", async () => {
   await using places = new Places();
   const account = accountOf([1]);
-  const [old, entry] = [account.create(), entryOf(account.encode(10))];
-  old.apply(entry);
-  const [nodeId, file, options] = ["n1" as NodeId, `${places.root}/old.backup`, places.listening()];
-  const configuration = configurationOf([{ id: nodeId, url: places.urlOf(0) }]);
-  const header = {
-    identity: { clusterId: "0".repeat(32), nodeId },
-    takenAtMs: 1,
-    revision: old.revision,
-    point: { last: { index: entry.index, term: entry.term }, configuration },
-  };
-  await Deno.writeFile(file, concatBytes([...encodeBackup(header, old.snapshot())]));
-  const shell = shellAt(places.urlOf(0));
-  const place = `--data ${options.directory} --cluster n1=${places.urlOf(0)} --id n1`;
-  const { code, stderr } = await shell(`snapshot restore ${file} ${place}`);
-  assertEquals(code, 0, stderr);
+  const old = account.create();
+  old.apply(entryOf(account.encode(10)));
+  await places.restore(old);
+  const [options, shell] = [places.listening(), shellAt(places.urlOf(0))];
 
   const restored = account.create();
   const identity = (await readIdentity(options.directory))!;

@@ -1,11 +1,21 @@
 // The releases of a program with its own state machine, and the places where its nodes run.
 
+import { assertEquals } from "@std/assert";
+import { concatBytes } from "@raftkv/core/bytes";
 import { encodeMachineEntry } from "@raftkv/core/machine";
-import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
+import {
+  configurationOf,
+  type Entry,
+  type LogIndex,
+  type NodeId,
+  type Term,
+} from "@raftkv/core/raft";
 import { defineStateMachine, type OpenOptions } from "@raftkv/embed";
 import type { NodeEvent } from "@raftkv/server";
+import { encodeBackup } from "../../../storage/tools/backup.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { positionOf } from "../../support/storage/fixtures.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 
 /** Returns an account of 100 whose withdrawals cost a fee from version 2 on. */
@@ -74,6 +84,26 @@ export class Places extends AsyncDisposableStack {
   member(at: number) {
     const members = Object.fromEntries([0, 1, 2].map((each) => [`n${each + 1}`, this.urlOf(each)]));
     return { ...this.listening(at), id: `n${at + 1}`, members };
+  }
+
+  /** Restores a backup of `machine` into the directory of the first node, as a cluster of one. */
+  async restore(
+    machine: { readonly revision: number; snapshot(): Iterable<Uint8Array> },
+  ): Promise<void> {
+    const [nodeId, file, url] = ["n1" as NodeId, `${this.root}/old.backup`, this.urlOf(0)];
+    const header = {
+      identity: { clusterId: "0".repeat(32), nodeId },
+      takenAtMs: 1,
+      revision: machine.revision,
+      point: {
+        last: positionOf(machine.revision, 1),
+        configuration: configurationOf([{ id: nodeId, url }]),
+      },
+    };
+    await Deno.writeFile(file, concatBytes([...encodeBackup(header, machine.snapshot())]));
+    const place = `--data ${this.alone().directory} --cluster n1=${url} --id n1`;
+    const { code, stderr } = await shellAt(url)(`snapshot restore ${file} ${place}`);
+    assertEquals(code, 0, stderr);
   }
 
   /** Returns the names of the files with a prefix in the directory of a node. */

@@ -52,11 +52,11 @@ function effectsOf(
   return effects;
 }
 
-Deno.test("ClusterVersionGate marks new segments as version 10 from the start, and links from protocol 11 on", () => {
+Deno.test("ClusterVersionGate marks new segments as version 11 from the start, and links from protocol 12 on", () => {
   for (const replicated of [newStore(), newProgram()]) {
-    for (const stored of [1, 4, 10]) {
+    for (const stored of [1, 4, 10, 11]) {
       const { gate, effects } = gateOf(replicated, stored);
-      assertEquals([effects, gate.peerVersionMin], [["store 10"], 11]);
+      assertEquals([effects, gate.peerVersionMin], [["store 11"], 12]);
     }
   }
 });
@@ -80,7 +80,7 @@ Deno.test("ClusterVersionGate raises the minimum versions when a set_version ent
   const { gate, effects } = gateOf(program);
   program.machine.apply(versionEntryOf(LATER));
   gate.onReady(NOTHING);
-  assertEquals(effects, ["store 10", ...RAISED]);
+  assertEquals(effects, ["store 11", ...RAISED]);
 });
 
 Deno.test("ClusterVersionGate ignores other commands, and the set_version of the other kind of machine", () => {
@@ -91,7 +91,7 @@ Deno.test("ClusterVersionGate ignores other commands, and the set_version of the
 });
 
 Deno.test(
-  "a version after 10 waits until all members have reported it, and --cluster-version-max holds it back",
+  "a version after 11 waits until all members have reported it, and --cluster-version-max holds it back",
   heavy,
   async () => {
     await using site = new InProcessCluster({ security: "none" });
@@ -110,7 +110,7 @@ Deno.test(
             const reported = IDS.map((id) => replica.reports.get(id as NodeId)?.stateVersion);
             allowed.set(reported.join(), time.stateVersion);
             // This release could not apply the later version.
-            return maintenance({ ...time, stateVersion: 10 });
+            return maintenance({ ...time, stateVersion: 11 });
           };
         },
       });
@@ -118,11 +118,11 @@ Deno.test(
     };
     const allowedWith = (third: number | undefined) =>
       until(`the report ${third}`, () => allowed.get([LATER, LATER, third].join()));
-    const [holding] = await Promise.all([start("n3", 10), start("n1", LATER), start("n2", LATER)]);
-    assertEquals(await allowedWith(10), 10);
+    const [holding] = await Promise.all([start("n3", 11), start("n1", LATER), start("n2", LATER)]);
+    assertEquals(await allowedWith(11), 11);
     allowed.clear();
     await holding.close();
-    assertEquals(await allowedWith(undefined), 10);
+    assertEquals(await allowedWith(undefined), 11);
     await start("n3", LATER);
     assertEquals(await allowedWith(LATER), LATER);
   },
