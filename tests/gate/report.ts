@@ -45,8 +45,8 @@ export function hasUntaggedSystemTest(output: string): boolean {
 const NOTICE = new RegExp(`^${SKIP_NOTICE} .*?:\\d+: (.*)$`, "gm");
 
 /**
- * Returns the reasons that the options of tests have announced, the reasons in the names of steps and of
- * earlier releases' tests, and the result lines of the skipped tests whose names have none.
+ * Returns the reasons that the options of tests have announced, the reasons in the names of steps,
+ * and the result lines of the skipped tests whose names have none.
  */
 function skipsIn(output: string): Record<"announced" | "named" | "unnamed", string[]> {
   const reasonOf = (line: string) => line.split(" (skipped: ")[1]?.split(") ... ")[0];

@@ -139,15 +139,6 @@ export async function withNode(
   assertEquals([connections.size, connections.watchCount], [0, 0]);
 }
 
-/** Declares a test with a node. Only the tests of earlier releases, which get this file, call it. */
-export function rule(
-  name: string,
-  run: (subject: NodeUnderTest) => Promise<void>,
-  changes: Parameters<typeof withNode>[1] = {},
-): void {
-  Deno.test(name, () => withNode(run, changes));
-}
-
 /** The answer's result. */
 export function resultOf(answer: Message): Message {
   assert(answer?.error === undefined, JSON.stringify(answer));
