@@ -29,10 +29,10 @@ Deno.test("oldestPeerProtocolFor throws for an unknown state version", () => {
   }
 });
 
-Deno.test("appliedVersionOf returns the version set on a KvStateMachine, and 10 for any other state machine", () => {
+Deno.test("appliedVersionOf returns the version set on a KvStateMachine, and 11 for any other state machine", () => {
   const machine = new KvStateMachine();
   assertEquals(appliedVersionOf(machine), 1);
   machine.apply({ ...entryOf(1, 1), payload: encodeCommand({ kind: "set_version", version: 5 }) });
   assertEquals(appliedVersionOf(machine), 5);
-  assertEquals(appliedVersionOf({ version: 5, stateVersion: 5 }), 10);
+  assertEquals(appliedVersionOf({ version: 5, stateVersion: 5 }), 11);
 });

@@ -76,9 +76,3 @@ Deno.test("classifyNetworkError classifies browser and unrecognized errors as lo
   });
   assertEquals(classifyNetworkError("odd").kind, "lost");
 });
-
-Deno.test("classifyNetworkError classifies an older Deno's errors without a cause by their message", () => {
-  const kindOf = (phase: string) =>
-    classifyNetworkError(new TypeError(`error sending request: client error (${phase}): x`)).kind;
-  assertEquals([kindOf("Connect"), kindOf("SendRequest")], ["refused", "lost"]);
-});

@@ -22,6 +22,7 @@ const RELEASED: readonly string[] = [
   "",
   "",
   "",
+  "",
 ];
 
 Deno.test("the command kinds of each released state version never change", () => {

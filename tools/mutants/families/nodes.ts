@@ -299,7 +299,7 @@ export const NODES: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/machine/lost_state_test.ts",
-      name: "after apply returned no state in an entry of cluster version 10",
+      name: "in an entry of cluster version 10",
       why: "Only an old entry loses the state, and the simulator has no old logs of a program.",
     },
   },
