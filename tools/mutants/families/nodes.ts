@@ -80,8 +80,8 @@ export const NODES: readonly Mutant[] = [
     row: "own 206",
     bug: "a change of leader fails the writes that a follower has forwarded",
     file: "core/replica/requests/forwarding_queue.ts",
-    anchor: "if (proposal === undefined) this.#forwarded.onAppliedWithoutIds(term);",
-    replacement: "this.#forwarded.onAppliedWithoutIds(term);\nreturn null;",
+    anchor: "if (proposal?.sender !== this.#options.sender) return null;",
+    replacement: "this.#forwarded.onSnapshotInstalled(term);\nreturn null;",
     killer: nodeSeeds(["I58"], {
       only: ["crash", "move-leader"],
       plan: ["3 nodes"],
@@ -299,7 +299,7 @@ export const NODES: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "server/machine/lost_state_test.ts",
-      name: "in an entry of cluster version 10",
+      name: "a machine that lost its state rejects",
       why: "Only an old entry loses the state, and the simulator has no old logs of a program.",
     },
   },
