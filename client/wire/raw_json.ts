@@ -2,7 +2,7 @@
 // members and the spelling of strings. Works in all runtimes.
 
 import { endOfString, endOfValue, jsonTokens, skipSpace } from "@raftkv/core/api/json-scanner";
-import type { KeyValueJson } from "@raftkv/core/api";
+import { isLostInJson, type KeyValueJson, typeNameOf } from "@raftkv/core/api";
 import { brand } from "../brand.ts";
 
 /**
@@ -139,28 +139,6 @@ function stringifyField(name: string, field: unknown): string {
   return isOwn ? JSON.stringify(field) : stringifyWithRawValues(field);
 }
 
-/** Types that `JSON.stringify` would silently write as `{}`. */
-const NON_JSON_TYPE_NAMES: ReadonlySet<string> = new Set(
-  [
-    "Map",
-    "Set",
-    "WeakMap",
-    "WeakSet",
-    "Promise",
-    "ArrayBuffer",
-    "SharedArrayBuffer",
-    "DataView",
-    "Blob",
-    "File",
-    "ReadableStream",
-  ],
-);
-
-/** Returns the built-in type of a value. `instanceof` fails for one of another realm, as under jsdom. */
-function typeNameOf(value: unknown): string {
-  return Object.prototype.toString.call(value).slice("[object ".length, -1);
-}
-
 /** Whether a value is a `Uint8Array` of any realm. */
 export function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && typeNameOf(value) === "Uint8Array";
@@ -193,10 +171,7 @@ export function stringifyLosslessly(
     }
     if (isRaw && part.encoding !== undefined) throw notJsonError("bytes");
     if (known !== undefined) return mark + (exact.push(known) - 1);
-    if (typeof part === "number" && !Number.isFinite(part)) throw notJsonError(part);
-    if (typeof part === "object" && NON_JSON_TYPE_NAMES.has(typeNameOf(part))) {
-      throw notJsonError(part);
-    }
+    if (isLostInJson(part)) throw notJsonError(part);
     return part;
   });
   return {

@@ -1,6 +1,14 @@
 // The results and refusals of a program's own machine.
 
-import { assertEquals, assertNotEquals, assertRejects, assertStrictEquals } from "@std/assert";
+import {
+  assertEquals,
+  assertNotEquals,
+  assertRejects,
+  assertStrictEquals,
+  assertThrows,
+} from "@std/assert";
+import { Buffer } from "node:buffer";
+import { put } from "@raftkv/client";
 import type { Entry } from "@raftkv/core/raft";
 import { CommandRefused, defineStateMachine, RaftKV } from "@raftkv/embed";
 import { entryOf, versionEntryOf } from "./releases.ts";
@@ -137,8 +145,36 @@ Deno.test("propose rejects a command whose content JSON would drop (Set, Map, Re
   }
   await assertRejects(() => group.propose(undefined), TypeError, "JSON has no value");
   const listed = Object.assign(new Set([1]), { toJSON: () => [1] });
-  await group.propose([{ note: undefined }, [], new class {}(), new Ticket(), listed, NaN]);
+  await group.propose([{ note: undefined }, [], new class {}(), new Ticket(), listed, null]);
   assertEquals(await group.query(), [[{}, [], {}, { seats: [1] }, [1], null]]);
+});
+
+Deno.test("propose rejects what put rejects, and bytes, but passes a Date as a string", async () => {
+  await using group = await RaftKV.openMachine(
+    defineStateMachine({
+      initial: (): unknown[] => [],
+      apply: (all, command: unknown) => ({ state: [...all, command], result: null }),
+      query: (all) => all,
+    }),
+    { directory: ":memory:" },
+  );
+  const labelled = Object.assign(new Map([[1, 2]]), { label: null });
+  const unstorable = [NaN, Infinity, -Infinity, 1n, labelled, new Blob(["a"]), Promise.resolve()];
+  for (const part of unstorable) assertThrows(() => put("a", [part] as never), TypeError);
+  const bytes = [Uint8Array.of(1), new Uint8Array(), Buffer.from("a"), Float64Array.of(1)];
+  for (const part of [...unstorable, ...bytes]) {
+    for (const command of [part, { list: [{ part }] }]) {
+      await assertRejects(
+        () => group.propose(command),
+        TypeError,
+        undefined,
+        Deno.inspect(command),
+      );
+    }
+  }
+  await assertRejects(() => group.propose({ price: NaN }), TypeError, 'NaN at "price"');
+  await group.propose([new Date(0), { 0: 1 }, "Buffer"]);
+  assertEquals(await group.query(), [["1970-01-01T00:00:00.000Z", { 0: 1 }, "Buffer"]]);
 });
 
 Deno.test("on a single node, a result keeps the fields that its class stores in a WeakMap", async () => {
