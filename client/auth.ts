@@ -168,13 +168,17 @@ export function createAuthMethods(requester: Requester): Auth {
     checkOptionNames(options, REQUEST_OPTIONS);
     await requester.admin(call, options);
   };
+  const read = async <T>(call: Call<T>, options: RequestOptions = {}) => {
+    checkOptionNames(options, REQUEST_OPTIONS);
+    return await requester.read(call, options);
+  };
   return {
-    status: (options = {}) => requester.read(callOf("auth", {}), options),
+    status: (options) => read(callOf("auth", {}), options),
     configure: (settings, options) => change(callOf("configureAuth", settings), options),
-    roles: async (options = {}) => (await requester.read(callOf("roles", {}), options)).roles,
+    roles: async (options) => (await read(callOf("roles", {}), options)).roles,
     putRole: (name, role, options) => change(callOf("putRole", { ...role, name }), options),
     deleteRole: (name, options) => change(callOf("deleteRole", { name }), options),
-    tokens: async (options = {}) => (await requester.read(callOf("tokens", {}), options)).tokens,
+    tokens: async (options) => (await read(callOf("tokens", {}), options)).tokens,
     createToken: async (name, options) => {
       checkOptionNames(options, TOKEN_OPTIONS);
       const { roles, ttl } = options;
@@ -187,6 +191,6 @@ export function createAuthMethods(requester: Requester): Auth {
       return await requester.admin(call, options);
     },
     revokeToken: (name, options) => change(callOf("revokeToken", { name }), options),
-    lastChange: (key, options = {}) => requester.read(callOf("lastChange", { key }), options),
+    lastChange: (key, options) => read(callOf("lastChange", { key }), options),
   };
 }

@@ -20,7 +20,7 @@ import {
   type Send,
 } from "./bulk/mod.ts";
 import type { ClusterMethods } from "./cluster.ts";
-import { type Call, callOf, pickOperationFields } from "./wire/operation.ts";
+import { type Call, callOf } from "./wire/operation.ts";
 import { requireWholeBackup } from "./wire/whole_backup.ts";
 import type { Requester } from "./request/requester.ts";
 import type { Elected, Kv } from "./kv.ts";
@@ -29,11 +29,14 @@ import type { RegisterOptions, Registration } from "./lease/registration.ts";
 import type { Storable } from "./txn/value.ts";
 import type { Mirror, MirrorOptions } from "./watch/mirror.ts";
 import { REQUEST_OPTIONS, type RequestOptions } from "./request_options.ts";
-import { checkOptionNames } from "./option_names.ts";
+import { checkOptionNames, type OptionNames } from "./option_names.ts";
+import { operationFieldsOf } from "./operation_options.ts";
+import type { Selection } from "./txn/selection.ts";
 
 /** The options of a client method: the operation's request fields, plus {@linkcode RequestOptions}. */
 export type OptionsOf<Name extends OperationName> =
   & Omit<RequestOf<Name>, "timeout" | "explain" | "idempotencyKey">
+  & Pick<Selection, keyof RequestOf<Name> & keyof Selection>
   & RequestOptions;
 
 /**
@@ -449,13 +452,20 @@ export type StatelessMethods =
   >
   & ClusterMethods;
 
+const STATUS_OPTIONS: OptionNames<Parameters<ClusterMethods["status"]>[0]> = {
+  compare: "flag",
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
+
 /** Creates the client methods that only send requests, and need no leases, watches or other state. */
 export function statelessMethods(requester: Requester): StatelessMethods {
   /** Creates a method that reads, and takes the operation's fields among its options. */
   const read =
     <Name extends OperationName>(op: Name, prefer?: "any") =>
     async (options: RequestOptions = {}) =>
-      await requester.read(callOf(op, pickOperationFields(op, options), prefer), options);
+      await requester.read(callOf(op, operationFieldsOf(op, options), prefer), options);
   const admin = async <T>(call: Call<T>, options: RequestOptions = {}) => {
     checkOptionNames(options, REQUEST_OPTIONS);
     return await requester.admin(call, options);
@@ -467,8 +477,10 @@ export function statelessMethods(requester: Requester): StatelessMethods {
       { timeoutMs, requestId } as RequestOptions,
     );
   return {
-    listKeys: (options = {}) =>
-      read("range")({ ...options, keysOnly: true } as RequestOptions) as Promise<TypeOf<"KeyPage">>,
+    listKeys: async (options = {}) => {
+      const call = callOf("range", { ...operationFieldsOf("range", options), keysOnly: true });
+      return await requester.read(call, options) as TypeOf<"KeyPage">;
+    },
     history: read("history"),
     revisionAt: read("revisionAt"),
     planRollback: (options) => planRollback(sender(options), options),
@@ -484,21 +496,25 @@ export function statelessMethods(requester: Requester): StatelessMethods {
     samples: read("samples", "any"),
     clients: read("clients", "any"),
     status: async (options = {}) => {
-      const compared = options.compare && { comparison: await read("comparison")(options) };
-      return { ...await read("status", "any")(options), ...compared };
+      checkOptionNames(options, STATUS_OPTIONS);
+      const { compare, ...request } = options;
+      const compared = compare && { comparison: await read("comparison")(request) };
+      return { ...await read("status", "any")(request), ...compared };
     },
     leader: read("leader", "any"),
     health: read("health", "any"),
-    metrics: (options = {}) =>
-      requester.read(
-        { ...callOf("metrics", {}, "any"), check: (body) => typeof body === "string" },
-        options,
-      ),
+    metrics: async (options = {}) => {
+      const call = callOf("metrics", operationFieldsOf("metrics", options), "any");
+      return await requester.read({ ...call, check: (body) => typeof body === "string" }, options);
+    },
     backup: async (options = {}) => {
-      const fields = pickOperationFields("snapshot", options);
+      const fields = operationFieldsOf("snapshot", options);
       return requireWholeBackup(await requester.stream({ op: "snapshot", fields }, options));
     },
-    auditLog: (options = {}) => requester.stream({ op: "auditLog", fields: {} }, options),
+    auditLog: async (options = {}) => {
+      const fields = operationFieldsOf("auditLog", options);
+      return await requester.stream({ op: "auditLog", fields }, options);
+    },
     takeSnapshot: (options) => admin(callOf("takeSnapshot", {}, "any"), options),
     raiseRevision: async (revision, options = {}) => {
       checkOptionNames(options, REQUEST_OPTIONS);

@@ -47,7 +47,7 @@ export interface ClusterMethods {
    * const voters = (await kv.members()).members.filter(({ role }) => role === "voter");
    * ```
    */
-  members(options?: ReadOptions): Promise<MembersAnswer>;
+  members(options?: Omit<ReadOptions, "revision">): Promise<MembersAnswer>;
 
   /**
    * Changes the members in one step; resolves when the change is committed. The client retries only

@@ -84,8 +84,8 @@ export interface Compacted extends ResponseOf<"compact"> {
  * more wait.
  *
  * Every method rejects with a {@linkcode KvError} if it fails, with the reason of the caller's
- * signal if the caller aborts it, and with a `TypeError` for a value that JSON cannot express. A
- * write also rejects with a `TypeError` for an option that it does not know. The client retries
+ * signal if the caller aborts it, and with a `TypeError` for an unknown option or a value that
+ * JSON cannot express. An iterator rejects at its first step. The client retries
  * writes until their outcome is known or the time is over; they are applied at most once.
  */
 export interface Kv extends ClusterMethods, AsyncDisposable {

@@ -1,31 +1,59 @@
-// Refuses options that a call does not know. Neither `deno run` nor Node checks types, and a write
-// that ignored a misspelled `ifUnchanged` or `ttl` would be unconditional, or would never expire.
+// Refuses options that a call does not know. Neither `deno run` nor Node checks types. A write that
+// ignored a misspelled `ifUnchanged` would be unconditional, and a list that ignored a misspelled
+// `prefix` would have all keys.
+
+import { typeNameOf } from "@raftkv/core/api";
+
+/**
+ * What the check requires of an option's value. A `selector` must be a string if it is present, since
+ * an undefined one would select more keys. A `flag` must be a boolean or undefined, since the client
+ * would take anything else for false. With `true`, the code that uses the value checks it.
+ */
+type OptionKind = true | "selector" | "flag";
 
 /**
  * The names of all options of a type. A literal of this type can neither lack one nor add one. Write
  * it out beside the type, since the compiler does not look for extra names in a spread.
  */
-export type OptionNames<Options> = Readonly<Record<keyof NonNullable<Options>, true>>;
+export type OptionNames<Options> = Readonly<Record<keyof NonNullable<Options>, OptionKind>>;
 
 /**
  * Checks the names of a call's options. An unknown name fails even if its value is undefined, so
  * that the mistake shows at the first call.
  *
- * @throws {TypeError} with the first unknown name, or if the options are no object
+ * @throws {TypeError} with the first unknown name, for a selector or a flag of another type, or if
+ *   the options are no object
  */
 export function checkOptionNames(
   options: object | undefined,
-  known: Readonly<Record<string, true>>,
+  known: Readonly<Record<string, OptionKind>>,
 ): void {
-  // `isUrgent && { … }` gives no options.
-  if (options && typeof options !== "object") {
-    throw new TypeError(`The options must be an object, not a ${typeof options}`);
+  // `isUrgent && { … }` gives no options, but `team && { prefix: team }` must not give all keys.
+  if (options === undefined || (!options && known.prefix === undefined)) return;
+  // An array or a promise would pass for an object without options.
+  const type = typeNameOf(options);
+  if (type !== "Object") {
+    throw new TypeError(`The options must be an object, not of the type ${type}`);
   }
   for (const name in options) {
     if (known[name] === true) continue;
-    const names = Object.keys(known).join(", ");
-    throw new TypeError(
-      `Unknown option ${JSON.stringify(name)}; the options are ${names}`,
-    );
+    const value = options[name as never] as unknown;
+    if (known[name] === "selector") checkString(name, value);
+    else if (known[name] !== "flag") {
+      const names = Object.keys(known).join(", ");
+      throw new TypeError(`Unknown option ${JSON.stringify(name)}; the options are ${names}`);
+    } else if (value !== undefined && typeof value !== "boolean") {
+      throw new TypeError(`The option ${name} must be true or false`);
+    }
   }
+}
+
+/**
+ * Returns an argument that must be a string. Joined to a prefix, any other value would become one.
+ *
+ * @throws {TypeError} if it is no string
+ */
+export function checkString(name: string, value: unknown): string {
+  if (typeof value === "string") return value;
+  throw new TypeError(`The ${name} must be a string, not ${typeNameOf(value).toLowerCase()}`);
 }

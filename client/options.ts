@@ -13,7 +13,7 @@ import type { TlsOptions } from "./runtime/tls_options.ts";
 import type { Timers } from "./time/timers.ts";
 import type { Storable } from "./txn/value.ts";
 import type { IncrementBounds, Lifetime } from "./txn/txn_operation.ts";
-import type { OptionNames } from "./option_names.ts";
+import { checkOptionNames, type OptionNames } from "./option_names.ts";
 
 /**
  * Options of {@linkcode connect}.
@@ -83,6 +83,39 @@ export interface ConnectOptions<Token extends TokenSource = string> {
   readonly timers?: Timers;
 }
 
+const CONNECT_OPTIONS: OptionNames<ConnectOptions> = {
+  endpoints: true,
+  token: true,
+  tls: true,
+  timeoutMs: true,
+  discover: true,
+  fetch: true,
+  fetchOnce: true,
+  webSocket: true,
+  onError: true,
+  onClose: true,
+  random: true,
+  timers: true,
+};
+
+/** The options that only an embedded node and the command line pass to a client. */
+const INTERNAL_CONNECT_OPTIONS = { direct: true, inOrder: true, alarms: true, lookups: true };
+
+/**
+ * Checks the names of the options with which a client is opened.
+ *
+ * @param further The names that the caller reads itself.
+ * @throws {TypeError} if a name is unknown
+ */
+export function checkConnectOptions(
+  options: object,
+  further: Readonly<Record<string, true>> = {},
+): void {
+  // The error does not list inherited names.
+  const known = Object.create(INTERNAL_CONNECT_OPTIONS);
+  checkOptionNames(options, Object.assign(known, CONNECT_OPTIONS, further));
+}
+
 /** The consistency of a read, and the revision to read at. */
 export interface ReadOptions extends RequestOptions {
   /**
@@ -93,6 +126,25 @@ export interface ReadOptions extends RequestOptions {
   /** The revision to read; the latest if not given. */
   readonly revision?: number;
 }
+
+export const READ_OPTIONS: OptionNames<ReadOptions> = {
+  consistency: true,
+  revision: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
+
+export const COUNT_OPTIONS: OptionNames<Selection & ReadOptions> = {
+  prefix: "selector",
+  start: "selector",
+  end: "selector",
+  consistency: true,
+  revision: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
 
 /** The condition of a write. If it does not hold, the write rejects with `precondition_failed`. */
 export interface WriteCondition {
@@ -161,6 +213,20 @@ export interface ListOptions extends ReadOptions, Selection {
   readonly reverse?: boolean;
 }
 
+export const LIST_OPTIONS: OptionNames<ListOptions> = {
+  prefix: "selector",
+  start: "selector",
+  end: "selector",
+  maxItems: true,
+  pageSize: true,
+  reverse: "flag",
+  consistency: true,
+  revision: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
+
 /** The keys that {@linkcode Kv.listPage} reads, and which page of them. */
 export interface ListPageOptions extends Omit<ListOptions, "maxItems"> {
   /** The greatest number of entries in the page, from 1 to 1,000; the same as `pageSize`. */
@@ -168,6 +234,21 @@ export interface ListPageOptions extends Omit<ListOptions, "maxItems"> {
   /** The `cursor` of the previous page, to read the page after it. */
   readonly cursor?: string;
 }
+
+export const LIST_PAGE_OPTIONS: OptionNames<ListPageOptions> = {
+  prefix: "selector",
+  start: "selector",
+  end: "selector",
+  limit: true,
+  pageSize: true,
+  cursor: true,
+  reverse: "flag",
+  consistency: true,
+  revision: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
 
 /** The options of {@linkcode Kv.elect}: those of a lock, and the value that the leader publishes. */
 export interface ElectOptions<T = Json> extends ClaimOptions {

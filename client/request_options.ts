@@ -24,8 +24,9 @@ export const REQUEST_OPTIONS: OptionNames<RequestOptions> = {
   requestId: true,
 };
 
-/** The key of an internal option. It is a symbol, so that `checkOptionNames` does not see it. */
+// The keys of internal options are symbols, so that `checkOptionNames` does not see them.
 export const STORE_LOST: unique symbol = Symbol("storeLost");
+export const RENEWS_TTL_MS: unique symbol = Symbol("renewsTtlMs");
 
 /** The internal options of a request that refers to one of this client's leases. */
 export interface LeaseRequestOptions extends RequestOptions {
@@ -35,7 +36,7 @@ export interface LeaseRequestOptions extends RequestOptions {
    */
   readonly [STORE_LOST]?: AbortSignal | undefined;
   /** The lease's time to live in milliseconds, if the request is part of a renewal. */
-  readonly renewsTtlMs?: number;
+  readonly [RENEWS_TTL_MS]?: number;
 }
 
 /**

@@ -99,11 +99,12 @@ export class Updater {
   ): Promise<PutAnswer> {
     const { store, random } = this.#context;
     const limited = { ...options, timeoutMs: scope.timeoutMs };
-    const keepsExpiry = options.ttl === undefined && options.lease === undefined;
+    const { ttl, lease, ...reading } = limited;
+    const keepsExpiry = ttl === undefined && lease === undefined;
     let slowestMs = 0;
     for (let conflicts = 1;; conflicts++) {
       const startMs = scope.elapsedMs;
-      const found = await store.get(key, limited);
+      const found = await store.get(key, reading);
       const readMs = scope.elapsedMs - startMs;
       const expiry = keepsExpiry && found?.lease !== undefined ? { lease: found.lease } : {};
       const value = await change(found);

@@ -4,6 +4,7 @@ import type { TypeOf } from "@raftkv/core/api";
 import { type RawValue, rawValueOf } from "../wire/raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import { isClaimKey } from "../lease/claim_keys.ts";
+import { checkOptionNames, checkString, type OptionNames } from "../option_names.ts";
 import { mergeByKey } from "./key_order.ts";
 import {
   type BulkOptions,
@@ -45,6 +46,17 @@ export interface RollbackOptions extends BulkOptions {
    */
   readonly includeLeased?: boolean | undefined;
 }
+
+const ROLLBACK_OPTIONS: OptionNames<RollbackOptions> = {
+  prefix: "selector",
+  to: true,
+  until: true,
+  includeLeased: "flag",
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+  onProgress: true,
+};
 
 /** The write that rolls one key back. */
 export interface RollbackChange {
@@ -111,7 +123,11 @@ export interface RollbackPlan {
  * Compares a prefix with an earlier state, and returns the writes that restore it. It changes nothing.
  */
 export async function planRollback(send: Send, options: RollbackOptions): Promise<RollbackPlan> {
+  checkOptionNames(options, ROLLBACK_OPTIONS);
   const { prefix, to, includeLeased, signal, onProgress } = options;
+  checkString("prefix", prefix);
+  // A string is iterable too, and the empty one would stand for a state without keys.
+  if (typeof to === "string") throw new TypeError("The option to must be a revision or entries");
   const { revision } = await send("range", { prefix, countOnly: true });
   const { until = revision } = options;
   const list = (revision: number) => readEntriesAtRevision(send, { prefix, revision, signal });

@@ -1,9 +1,11 @@
 // Keys under one prefix, whose values have one schema.
 
 import type { DeleteAnswer, Json, PutAnswer } from "@raftkv/core/api";
+import { checkOptionNames, type OptionNames } from "../option_names.ts";
 import { KeyPrefix } from "../wire/key_prefix.ts";
 import { attachRawValue, rawValueOf } from "../wire/raw_json.ts";
 import {
+  LIST_OPTIONS,
   type ListOptions,
   PAGE_SIZE_MAX,
   type PutOptions,
@@ -21,7 +23,7 @@ import {
 import type { Entry, StoredEntry } from "../txn/txn_operation.ts";
 import type { LifecycleContext } from "../watch/lifecycle.ts";
 import { Mirror, type MirrorOptions } from "../watch/mirror.ts";
-import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
+import { WATCH_OPTIONS, type WatchEvent, type WatchOptions } from "../watch/watch_event.ts";
 
 /** The part of {@linkcode Kv} that a collection uses. */
 export interface EntryStore {
@@ -54,6 +56,12 @@ export interface CollectionOptions {
   readonly onInvalid?: ((error: SchemaError) => unknown) | undefined;
 }
 
+const COLLECTION_OPTIONS: OptionNames<CollectionOptions> = { onInvalid: true };
+
+// A collection selects its keys itself, and would replace a selector.
+const ENTRY_LIST_OPTIONS = withoutSelectors(LIST_OPTIONS);
+const ENTRY_WATCH_OPTIONS = withoutSelectors(WATCH_OPTIONS);
+
 /**
  * The keys under a prefix, with typed values. The schema checks each value before it is written,
  * and again after it is read, because an earlier version of the program may have written it.
@@ -83,15 +91,17 @@ export class Collection<Input, Output> {
   constructor(
     kv: EntryStore,
     prefix: string,
-    { schema, onInvalid, watching }: CollectionOptions & {
+    { schema, options, watching }: {
+      readonly options: CollectionOptions | undefined;
       readonly schema: StandardSchema<Input, Output>;
       readonly watching: LifecycleContext;
     },
   ) {
+    checkOptionNames(options, COLLECTION_OPTIONS);
     this.#kv = kv;
     this.#prefix = new KeyPrefix(prefix);
     this.#schema = schema;
-    this.#onInvalid = onInvalid;
+    this.#onInvalid = options?.onInvalid;
     this.#watching = watching;
   }
 
@@ -156,8 +166,8 @@ export class Collection<Input, Output> {
    * await ports.delete("api");
    * ```
    */
-  delete(name: string, options: RemoveOptions = {}): Promise<DeleteAnswer> {
-    return this.#kv.delete(this.#prefix.add(name), options);
+  async delete(name: string, options: RemoveOptions = {}): Promise<DeleteAnswer> {
+    return await this.#kv.delete(this.#prefix.add(name), options);
   }
 
   /**
@@ -172,6 +182,7 @@ export class Collection<Input, Output> {
   async *list(
     options: Omit<ListOptions, "prefix" | "start" | "end" | "keysOnly"> = {},
   ): AsyncGenerator<StoredEntry<Output>, void, undefined> {
+    checkOptionNames(options, ENTRY_LIST_OPTIONS);
     let left = options.maxItems ?? Infinity;
     // Skipped entries do not count, so the list may have to read more than `maxItems`.
     const mayReadMore = this.#onInvalid !== undefined && left > 0 && left < Infinity;
@@ -198,12 +209,13 @@ export class Collection<Input, Output> {
   watch(
     options: Omit<WatchOptions, "prefix" | "start" | "end" | "key"> = {},
   ): AsyncGenerator<WatchEvent<Output>, void, undefined> {
+    checkOptionNames(options, ENTRY_WATCH_OPTIONS);
     const { only, ...unfiltered } = options;
     const { after } = options;
     const name = after?.entry?.key ?? after?.key;
     const position = name === undefined
       ? {}
-      : { after: { revision: after?.revision ?? 0, key: this.#prefix.add(name) } };
+      : { after: { revision: after!.revision, key: this.#prefix.add(name) } };
     // With `onInvalid`, the put of an invalid value becomes a delete event. The node cannot know
     // which puts those are, so it must not filter.
     const asked = only === "delete" && this.#onInvalid !== undefined ? unfiltered : options;
@@ -226,7 +238,7 @@ export class Collection<Input, Output> {
    */
   mirror(options: MirrorOptions = {}): Promise<Mirror<Output>> {
     return Mirror.open(this.#watching, {
-      ...options,
+      options,
       prefix: this.#prefix.text,
       convert: (entry, { isLoaded }) => this.#valid(entry, { catchesAll: isLoaded }),
     });
@@ -287,4 +299,8 @@ export class Collection<Input, Output> {
     const value = await validated(this.#schema, { key, value: entry.value });
     return attachRawValue({ ...entry, key, value }, rawValueOf(entry));
   }
+}
+
+function withoutSelectors<Kind>(known: Readonly<Record<string, Kind>>): Record<string, Kind> {
+  return Object.fromEntries(Object.entries(known).filter(([, kind]) => kind !== "selector"));
 }

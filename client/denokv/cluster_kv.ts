@@ -1,7 +1,7 @@
 // The methods of a database.
 
 import { batchesOfStream, type BatchLimits } from "@raftkv/client/bulk";
-import { checkOptionNames } from "@raftkv/client/direct";
+import { checkOptionNames, type OptionNames } from "@raftkv/client/direct";
 import type { ReadRange } from "@raftkv/core/kv-connect";
 import { AtomicBuilder, COMMIT_VERSIONSTAMP } from "./atomic_builder.ts";
 import { isRangeTooLarge } from "./connection.ts";
@@ -32,7 +32,7 @@ import type {
 } from "./deno_kv.ts";
 import { decodeEntry, decodeKeyAndVersionstamp, decodeOptionalEntry } from "./entry.ts";
 import { encodeKey } from "./key_codec.ts";
-import { parseSelector, rangeOf } from "./key_range.ts";
+import { parseSelector, rangeOf, type Selector } from "./key_range.ts";
 import { ListIterator } from "./list_iterator.ts";
 import { prefixWatchStream } from "./prefix_watch.ts";
 import { checkName, FAILED_OPTIONS, LISTEN_OPTIONS, STATS_OPTIONS } from "./queue/arguments.ts";
@@ -53,6 +53,16 @@ const DELETE_PREFIX_BATCH_LIMITS: BatchLimits<KvKeyEntry> = {
   itemsMax: KV_LIMITS.mutations,
   sizeMax: 200_000,
   sizeOf: ({ key }) => encodeKey(key).length,
+};
+
+// Only the methods that Deno lacks check these names, since libraries pass further ones to Deno's.
+const SELECTOR_OPTIONS: OptionNames<Selector> = { prefix: true, start: true, end: true };
+const KEYS_OPTIONS: OptionNames<KvListOptions> = {
+  limit: true,
+  cursor: true,
+  reverse: "flag",
+  batchSize: true,
+  consistency: true,
 };
 
 type MaybeEntryTuple<T> = { [K in keyof T]: KvEntryMaybe<T[K]> };
@@ -96,6 +106,8 @@ export class ClusterKv implements DenoKv {
   }
 
   keys(selector: KvListSelector, options: KvListOptions = {}): KvCursorIterator<KvKeyEntry> {
+    checkOptionNames(selector, SELECTOR_OPTIONS);
+    checkOptionNames(options, KEYS_OPTIONS);
     return new ListIterator(this.#database, {
       selector,
       options,
@@ -105,6 +117,7 @@ export class ClusterKv implements DenoKv {
   }
 
   async count(selector: KvListSelector): Promise<number> {
+    checkOptionNames(selector, SELECTOR_OPTIONS);
     const { start, end } = rangeOf(parseSelector(selector));
     const ranges = [{ start, end }, ...spansQueue({ start, end }) ? [QUEUE_RANGE] : []];
     const [all, queue] = await this.#database.read(

@@ -1,7 +1,7 @@
 // Opens a database of a cluster.
 
 import type { ConnectOptions, TokenSource } from "@raftkv/client";
-import { checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";
+import { checkConnectOptions, checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";
 import { ClusterKv } from "./cluster_kv.ts";
 import { type ClientReference, Connection } from "./connection.ts";
 import { Database } from "./database.ts";
@@ -19,14 +19,15 @@ export interface OpenKvOptions<Token extends TokenSource = string> extends Conne
 /**
  * Opens a database. It connects at the first request.
  *
- * @throws {TypeError} if an endpoint, the name of the database, the token or a certificate is wrong,
- *   or the runtime is not based on V8
+ * @throws {TypeError} if an option is unknown, if an endpoint, the name of the database, the token or a
+ *   certificate is wrong, or if the runtime is not based on V8
  */
 export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
   return new Promise((resolve) => {
     if (!Array.isArray(options?.endpoints)) {
       throw new TypeError('Cannot open the database: Expected { endpoints: ["http://…"] }');
     }
+    checkConnectOptions(options, { database: true });
     const { database = "default" } = options;
     resolve(openKvWithClient(database, () => {
       const client = new KvConnectClient(options);

@@ -27,6 +27,7 @@ import { sendWatch } from "./socket_watches.ts";
 import { framesOf, readAhead, UnreadMessages } from "./watch_frames.ts";
 import { type WatchConnectionPool, WatchPools } from "./watch_pools.ts";
 
+export { checkConnectOptions } from "../options.ts";
 export { backoffMs, onAbort };
 
 /**

@@ -1,6 +1,7 @@
 // The locks and elections of a client or a namespace, by their names.
 
 import type { Client } from "../client.ts";
+import { checkKey } from "../kv_error.ts";
 import type { Value } from "../txn/value.ts";
 import { type WatcherContext, watchWithReconnects } from "../watch/watcher.ts";
 import { Claim, LOCK_OPTIONS } from "./claim.ts";
@@ -8,14 +9,16 @@ import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "./claim_keys.ts";
 import type { ClaimStore } from "./claim_store.ts";
 import { claim, earliestCreatedEntry, tryClaim } from "./mutex.ts";
 import { leaderChangesOf, leaderFromEntry } from "./observe.ts";
-import { checkOptionNames } from "../option_names.ts";
-import { ELECT_OPTIONS } from "../options.ts";
+import { checkOptionNames, checkString, type OptionNames } from "../option_names.ts";
+import { ELECT_OPTIONS, READ_OPTIONS } from "../options.ts";
 
 /** The methods that {@linkcode claimMethods} creates. */
 export type ClaimMethods = Pick<
   Client,
   "lock" | "tryLock" | "withLock" | "elect" | "elected" | "observe"
 >;
+
+const OBSERVE_OPTIONS: OptionNames<Parameters<Client["observe"]>[1]> = { signal: true };
 
 /** The parts of a client that its lock and election methods use. */
 export interface ClaimContext {
@@ -32,8 +35,10 @@ export function claimMethods({ claims, watching }: ClaimContext, namePrefix: str
    * Returns the key prefix of a lock's or election's queue. The name is URL-encoded, so that no
    * queue contains the keys of another.
    */
-  const queueOf = (kind: string, name: string) =>
-    `${kind}${encodeURIComponent(namePrefix + name)}/`;
+  const queueOf = (kind: string, name: string) => {
+    checkKey(kind + checkString("name", name));
+    return `${kind}${encodeURIComponent(namePrefix + name)}/`;
+  };
   return {
     async lock(name, options = {}) {
       checkOptionNames(options, LOCK_OPTIONS);
@@ -63,11 +68,14 @@ export function claimMethods({ claims, watching }: ClaimContext, namePrefix: str
     },
 
     async elected(name, options = {}) {
+      checkOptionNames(options, READ_OPTIONS);
       const { entries } = await claims.entries(queueOf(ELECTIONS_PREFIX, name), options);
       return leaderFromEntry(earliestCreatedEntry(entries));
     },
 
-    observe(name, { signal } = {}) {
+    observe(name, options = {}) {
+      checkOptionNames(options, OBSERVE_OPTIONS);
+      const { signal } = options;
       const prefix = queueOf(ELECTIONS_PREFIX, name);
       const queue = { ...signal && { signal }, prefix, initial: true, bookmarks: true };
       return leaderChangesOf(watchWithReconnects({ ...watching, marksRevisions: true }, queue));

@@ -12,6 +12,7 @@ import {
   consistencyAndRevisionOf,
   LEASE_OPTIONS,
   type LeaseOptions,
+  READ_OPTIONS,
   type ReadOptions,
 } from "../options.ts";
 import { REQUEST_OPTIONS, type RequestOptions } from "../request_options.ts";
@@ -92,11 +93,13 @@ export class Leases {
     return (await nullOnErrorCode("lease_not_found", revoked))?.deleted ?? null;
   }
 
-  time(id: string, options: ReadOptions): Promise<LeaseTime | null> {
-    return nullOnErrorCode("lease_not_found", this.#time(id, options));
+  async time(id: string, options: ReadOptions): Promise<LeaseTime | null> {
+    checkOptionNames(options, READ_OPTIONS);
+    return await nullOnErrorCode("lease_not_found", this.#time(id, options));
   }
 
   async *ids(options: ReadOptions): AsyncGenerator<string, void, undefined> {
+    checkOptionNames(options, READ_OPTIONS);
     let after: string | undefined;
     for (;;) {
       const call = callOf("leases", { after, ...consistencyAndRevisionOf(options) });

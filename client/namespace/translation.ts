@@ -49,18 +49,12 @@ export class NamespaceKeyTranslator {
    */
   fullRange<Request extends KeySelectionFields>(request: Request): Request {
     const { key, start, end, prefix = hasKeySelection(request) ? undefined : "" } = request;
-    if ([prefix, start, end].some((bound) => bound !== undefined && typeof bound !== "string")) {
-      throw invalidRequestError(
-        "invalid_argument",
-        "Cannot select keys: A prefix or a bound is null, or not a string",
-      );
-    }
     return {
       ...request,
       ...key !== undefined && { key: this.fullKey(key) },
       ...prefix !== undefined && { prefix: this.prefix.add(prefix) },
       ...(start !== undefined || end !== undefined) && {
-        start: this.prefix.add(start ?? ""),
+        start: this.prefix.add(start === undefined ? "" : start),
         end: end === undefined ? this.#end : this.prefix.add(end),
       },
     };

@@ -22,7 +22,7 @@ import { watch } from "../watch/watcher.ts";
 import { callOf } from "../wire/operation.ts";
 import { NamespaceKeyTranslator } from "./translation.ts";
 import { checkOptionNames } from "../option_names.ts";
-import { INCREMENT_OPTIONS } from "../options.ts";
+import { COUNT_OPTIONS, INCREMENT_OPTIONS, LIST_PAGE_OPTIONS } from "../options.ts";
 
 /** The parts of a client that its namespace views share. */
 interface ViewContext extends ClaimContext {
@@ -53,11 +53,11 @@ export function createNamespaceView(context: ViewContext, name: string): Namespa
     list: (options = {}) =>
       iterateRangeEntries({ listPage: requests.listPage, timing: watching }, options),
     watch: (options = {}) => watch(watching, options, (asked) => requester.holdWrites(asked)),
-    mirror: (prefix, options) => Mirror.open(watching, { ...options, prefix }),
+    mirror: (prefix, options) => Mirror.open(watching, { prefix, options }),
     register: (key, value, options = {}) =>
       Registration.open({ ...watching, kv: requests, leases, places }, { key, value, options }),
-    collection: (prefix, schema, { onInvalid } = {}) =>
-      new Collection(view, prefix, { schema, onInvalid, watching }),
+    collection: (prefix, schema, options) =>
+      new Collection(view, prefix, { schema, options, watching }),
   };
   return view;
 }
@@ -106,11 +106,13 @@ function createNamespacedKvMethods(
       return incrementResultOf(prefix.removeFrom(response));
     },
     async listPage(options = {}) {
+      checkOptionNames(options, LIST_PAGE_OPTIONS);
       const range = translation.fullRange(selectionFields(options));
       const page = await kv.listPage({ ...options, ...range }).catch(rethrow);
       return { ...page, items: page.items.map((entry) => prefix.removeFrom(entry)) };
     },
     async count(options = {}) {
+      checkOptionNames(options, COUNT_OPTIONS);
       const range = translation.fullRange(selectionFields(options));
       return await kv.count({ ...options, ...range }).catch(rethrow);
     },

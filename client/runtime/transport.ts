@@ -1,6 +1,7 @@
 // Combines the runtime's networking with the options of a client: its token, and any custom `fetch`
 // or WebSocket.
 
+import { checkOptionNames, type OptionNames } from "../option_names.ts";
 import type { AccessToken } from "../connection/access_token.ts";
 import type { Transport } from "../connection/channel.ts";
 import type { Fetch } from "../connection/http.ts";
@@ -99,7 +100,10 @@ function withSocketAuthentication(socket: ClientSocket, token: AccessToken): Cli
   };
 }
 
+const TLS_OPTIONS: OptionNames<TlsOptions> = { ca: true, cert: true, key: true };
+
 function checkTls(tls: TlsOptions): void {
+  checkOptionNames(tls, TLS_OPTIONS);
   for (const [name, text] of Object.entries(tls)) {
     if (text === undefined || `${text}`.includes("-----BEGIN ")) continue;
     throw new TypeError(`Cannot use tls.${name}: Expected the contents of a PEM file`);

@@ -2,7 +2,10 @@
 
 import type { OptionNames } from "../option_names.ts";
 
-/** The keys with a prefix, or those from `start` up to `end`; all keys if nothing is given. */
+/**
+ * The keys with a prefix, or those from `start` up to `end`; all keys if nothing is given. A field
+ * that is present must be a string, and cannot be undefined.
+ */
 export interface Selection {
   /** The prefix of the keys. It cannot be combined with `start` or `end`. */
   readonly prefix?: string;
@@ -12,8 +15,11 @@ export interface Selection {
   readonly end?: string;
 }
 
-/** The keys of a deletion or a condition. Without a misspelled `end`, the range would be open. */
-export const SELECTION_OPTIONS: OptionNames<Selection> = { prefix: true, start: true, end: true };
+export const SELECTION_OPTIONS: OptionNames<Selection> = {
+  prefix: "selector",
+  start: "selector",
+  end: "selector",
+};
 
 /** Picks `prefix`, `start` and `end` out of an options object. */
 export function selectionFields({ prefix, start, end }: Selection): Selection {
@@ -26,7 +32,7 @@ export function selectionFields({ prefix, start, end }: Selection): Selection {
 
 /**
  * Selects the keys with a prefix: `kv.deleteRange(under("jobs/"))`. Unlike `{ prefix }`, it fails
- * if the prefix is undefined by mistake, which would select all keys.
+ * if the prefix is empty, with which a read would select all keys.
  *
  * @throws {TypeError} if the prefix is empty or not a string
  */

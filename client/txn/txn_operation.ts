@@ -135,10 +135,20 @@ export function range<T = Json>(
     readonly keysOnly?: boolean;
   },
 ): TxnOperation<RangeResult<T>> {
+  checkOptionNames(selection, TXN_RANGE_OPTIONS);
   const { limit, reverse, keysOnly } = selection;
   const order = reverse === true ? "desc" : undefined;
   return createTxnOperation("range", { ...selectionFields(selection), limit, order, keysOnly });
 }
+
+const TXN_RANGE_OPTIONS: OptionNames<Parameters<typeof range>[0]> = {
+  prefix: "selector",
+  start: "selector",
+  end: "selector",
+  limit: true,
+  reverse: "flag",
+  keysOnly: true,
+};
 
 /** The step and the bounds of a counter: 64-bit integers. */
 export interface IncrementBounds {

@@ -1,7 +1,8 @@
 // Reads lists in pages, all at one revision.
 
 import type { Kv } from "../kv.ts";
-import { type ListOptions, PAGE_SIZE_MAX, type ReadOptions } from "../options.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { LIST_OPTIONS, type ListOptions, PAGE_SIZE_MAX, type ReadOptions } from "../options.ts";
 import { type Selection, selectionFields } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import { adaptivePageReader, type PageSizingContext } from "./growing_pages.ts";
@@ -13,7 +14,9 @@ export async function* iterateRangeEntries<T>(
   { listPage, timing }: { readonly listPage: Kv["listPage"]; readonly timing: PageSizingContext },
   options: ListOptions,
 ): AsyncGenerator<StoredEntry<T>, void, undefined> {
-  const { maxItems = Infinity, pageSize } = options;
+  checkOptionNames(options, LIST_OPTIONS);
+  const { maxItems = Infinity, ...page } = options;
+  const { pageSize } = page;
   if (Number.isNaN(Number(maxItems))) throw new RangeError(`Cannot list: maxItems is ${maxItems}`);
   const growingPage = adaptivePageReader(listPage, timing);
   let left = maxItems;
@@ -21,8 +24,8 @@ export async function* iterateRangeEntries<T>(
   while (left > 0) {
     const most = Math.min(left, pageSize ?? (left === Infinity ? Infinity : PAGE_SIZE_MAX));
     const { items, cursor } = most === Infinity
-      ? await growingPage({ ...options, ...position })
-      : await listPage({ ...options, ...position, limit: most });
+      ? await growingPage({ ...page, ...position })
+      : await listPage({ ...page, ...position, limit: most });
     yield* items as readonly StoredEntry<T>[];
     if (cursor === null) return;
     left -= items.length;

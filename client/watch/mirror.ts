@@ -3,6 +3,7 @@
 import type { Json } from "@raftkv/core/api";
 import { compareKeys } from "../bulk/key_order.ts";
 import { SchemaError } from "../collection/standard_schema.ts";
+import { checkOptionNames, type OptionNames } from "../option_names.ts";
 import { backoffMs } from "../time/backoff.ts";
 import { onAbort, type RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
@@ -21,6 +22,8 @@ export interface MirrorOptions {
   readonly signal?: AbortSignal;
 }
 
+const MIRROR_OPTIONS: OptionNames<MirrorOptions> = { timeoutMs: true, signal: true };
+
 /**
  * An immutable snapshot of a mirror at one revision. It maps each key, without the prefix, to its
  * value, in the order of the keys.
@@ -33,8 +36,9 @@ export interface MirrorState<T = Json> extends ReadonlyMap<string, T> {
 }
 
 /** The prefix that a mirror copies, and how it validates the entries. */
-interface MirrorSource<T> extends MirrorOptions {
+interface MirrorSource<T> {
   readonly prefix: string;
+  readonly options: MirrorOptions | undefined;
   /**
    * Validates and converts an entry. Returns null to treat its key as missing.
    *
@@ -95,6 +99,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
 
   /** Creates a mirror, and resolves once it has loaded its first state. */
   static async open<T>(context: LifecycleContext, source: MirrorSource<T>): Promise<Mirror<T>> {
+    checkOptionNames(source.options, MIRROR_OPTIONS);
     const mirror = new Mirror(context, source);
     await Promise.race([mirror.#changed.promise, mirror.#follow()]);
     mirror.#scope.signal.throwIfAborted();
@@ -106,7 +111,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
     this.#source = source;
     const what = `mirror of ${JSON.stringify(source.prefix)}`;
     this.#lifecycle = new MirrorOrRegistrationLifecycle(context, {
-      ...source,
+      ...source.options,
       what,
       outcome: "not_applied",
     });

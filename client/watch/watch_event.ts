@@ -1,6 +1,7 @@
 // The options and events of a watch.
 
 import type { Json } from "@raftkv/core/api";
+import type { OptionNames } from "../option_names.ts";
 import type { Selection } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 
@@ -104,3 +105,17 @@ export interface WatchOptions extends Selection {
   /** Ends the watch, which then throws the signal's reason. */
   readonly signal?: AbortSignal;
 }
+
+export const WATCH_OPTIONS: OptionNames<WatchOptions> = {
+  key: "selector",
+  prefix: "selector",
+  start: "selector",
+  end: "selector",
+  after: true,
+  revision: true,
+  initial: "flag",
+  prevKv: "flag",
+  only: true,
+  bookmarks: "flag",
+  signal: true,
+};

@@ -1,5 +1,6 @@
 // Converts between the keys of the store and the relative keys of a collection or a namespace.
 
+import { checkString } from "../option_names.ts";
 import { attachRawValue, type RawValue } from "./raw_json.ts";
 
 /** The prefix that all keys of a collection or a namespace have in the store. */
@@ -7,12 +8,12 @@ export class KeyPrefix {
   readonly text: string;
 
   constructor(text: string) {
-    this.text = text;
+    this.text = checkString("prefix", text);
   }
 
   /** Returns the full key in the store for a relative key. */
   add(key: string): string {
-    return this.text + key;
+    return this.text + checkString("key", key);
   }
 
   /** Returns the relative form of a key that has the prefix. */

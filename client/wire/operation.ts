@@ -76,24 +76,6 @@ export function callOf<Name extends OperationName>(
   };
 }
 
-/**
- * Picks the fields of an operation out of a method's options.
- *
- * @throws {TypeError} if a field outside the body is null, which HTTP would send as a string
- */
-export function pickOperationFields<Name extends OperationName>(
-  op: Name,
-  options: object,
-): RequestOf<Name> {
-  const fields = Object.entries(options).filter(([name]) => httpFieldLocationsOf(op).has(name));
-  for (const [name, value] of fields) {
-    if (value === null && httpFieldLocationsOf(op).get(name) !== "body") {
-      throw new TypeError(`Cannot use null as ${name}: Omit the option instead`);
-    }
-  }
-  return Object.fromEntries(fields) as RequestOf<Name>;
-}
-
 /** How long a node's `status` waits for a silent member if the request has no timeout. */
 const STATUS_TIMEOUT_MS_DEFAULT = 1_000;
 

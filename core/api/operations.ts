@@ -26,7 +26,7 @@
 //    codes beyond those of common fields. `call` returns a `readCall`, `keyWriteCall` or `validatedTxnCall`.
 // 3. In client/client.ts, declare the method in `ConnectedClient` with an example, and add it to
 //    `statelessMethods`. Leave `Client` and `Kv` as they are, since users implement those interfaces.
-//    A write checks the names of its options: see client/option_names.ts.
+//    Every method checks the names of its options: see client/option_names.ts.
 // 4. If programs use it on their keys, add it to `Namespace` there, translate its keys in
 //    client/namespace/view.ts, and add it to tests/client/namespace/wrong_arguments_test.ts.
 //    Otherwise list it in tests/client/contract/completeness_test.ts.

@@ -1,5 +1,6 @@
 // Custom state machines, which nodes replicate in place of the key-value store.
 
+import { checkOptionNames } from "@raftkv/client/direct";
 import { encodeMachineEntry, validateDeclaredVersions } from "@raftkv/core/machine";
 import type { StateMachine } from "@raftkv/core/replica";
 import {
@@ -17,7 +18,7 @@ export interface DefinedStateMachine<State, Command, Result, Query, Answer> {
   /**
    * Converts a command into the bytes of its log entry, under version 1 if no other is given.
    *
-   * @throws {TypeError} if JSON cannot express the command, or would turn a `Set` or the like into `{}`
+   * @throws {TypeError} if JSON cannot express the command, or a part such as `NaN`, a `Set` or bytes
    */
   encode(command: Command, options?: { readonly version?: number }): Uint8Array;
   /** Creates an instance with the initial state, for a node or for the simulator. */
@@ -58,7 +59,9 @@ export function defineStateMachine<State, Command, Result, Query = void, Answer 
   // This throws if the versions are invalid.
   validateDeclaredVersions(definition);
   return {
-    encode(command, { version = 1 } = {}) {
+    encode(command, options = {}) {
+      checkOptionNames(options, { version: true });
+      const { version = 1 } = options;
       const json = encodeCommand(command);
       return encodeMachineEntry({ kind: "command", version, json });
     },

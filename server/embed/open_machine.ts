@@ -53,8 +53,8 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
    *
    * @throws {CommandRefused} if `apply` threw; the state has not changed, unless `apply` changed
    *   it in place first
-   * @throws {TypeError} if an option is unknown, or JSON would turn a part of the command, such as
-   *   a `Set`, into `{}` (the command is then not proposed); or if `apply` returned no state, or a
+   * @throws {TypeError} if an option is unknown, or JSON cannot express a part of the command, such as
+   *   `NaN`, a `Set` or bytes (the command is then not proposed); or if `apply` returned no state, or a
    *   result that is not JSON, and may have changed the state in place
    * @throws {ApiError} if there is no result in time; `outcome` says whether it may have been
    *   applied
@@ -64,6 +64,7 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
   /**
    * Reads from the state.
    *
+   * @throws {TypeError} if an option is unknown
    * @throws {ApiError} if there is no leader to confirm that the state is current; for a stale
    *   query, if the node has not caught up since its start, or its own state is corrupt
    */
@@ -78,6 +79,11 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
 
 const TIMEOUT_MS_DEFAULT = 5_000;
 const PROPOSE_OPTIONS: OptionNames<MachineCallOptions> = { timeoutMs: true, signal: true };
+const QUERY_OPTIONS: OptionNames<MachineQueryOptions> = {
+  consistency: true,
+  timeoutMs: true,
+  signal: true,
+};
 
 /**
  * Starts a node of a custom state machine. `timeoutMs` applies to calls that give no limit of their
@@ -121,7 +127,12 @@ export async function openMachine<State, Command, Result, Query, Answer>(
       );
     },
     query: async (query, call = {}) => {
-      const readable = call.consistency === "stale" ? running.awaitState : running.readable;
+      checkOptionNames(call, QUERY_OPTIONS);
+      const { consistency = "linearizable" } = call;
+      if (consistency !== "linearizable" && consistency !== "stale") {
+        throw new TypeError('The option consistency must be "linearizable" or "stale"');
+      }
+      const readable = consistency === "stale" ? running.awaitState : running.readable;
       await run(call, () => readable(limitOf(call)));
       return machine.query(query);
     },

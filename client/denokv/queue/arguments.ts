@@ -2,6 +2,7 @@
 
 import type { OptionNames } from "@raftkv/client/direct";
 import { isDatabaseName } from "@raftkv/core/api";
+import { damerauLevenshteinDistance } from "@raftkv/core/closest-string";
 import type {
   KvEnqueueOptions,
   KvListenOptions,
@@ -12,7 +13,7 @@ import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
 import type { Message } from "./layout.ts";
 
 // A call that ignored a misspelled `queue` would use the default queue, and take its messages.
-// `enqueue` has no such list: programs for Deno KV may pass it any name.
+// `enqueue` has no such list, since libraries for Deno KV pass it options of their own.
 export const STATS_OPTIONS: OptionNames<KvQueueOptions> = { queue: true };
 export const LISTEN_OPTIONS: OptionNames<KvListenOptions> = {
   queue: true,
@@ -49,10 +50,14 @@ export function checkName(
 /**
  * Validates the arguments of `enqueue`, and returns the message to store.
  *
- * @throws {TypeError} if an option is out of range
+ * @throws {TypeError} if an option is out of range, or its name resembles `queue`
  */
 export function parseEnqueueArguments(value: unknown, options: KvEnqueueOptions): Message {
   const { delay = 0, backoffSchedule, keysIfUndelivered = [] } = options;
+  const mistaken = Object.keys(options).find((name) => name !== "queue" && resemblesQueue(name));
+  if (mistaken !== undefined) {
+    throw new TypeError(`Unknown option ${JSON.stringify(mistaken)}; did you mean queue?`);
+  }
   if (options.queue !== undefined) checkName(options.queue);
   if (typeof delay !== "number" || Number.isNaN(delay)) throw invalidRequestError("delayType");
   if (delay < 0) throw invalidRequestError("delayNegative", `received ${delay}`);
@@ -66,6 +71,12 @@ export function parseEnqueueArguments(value: unknown, options: KvEnqueueOptions)
     ...backoffSchedule === undefined ? {} : { backoffSchedule },
     ...keysIfUndelivered.length === 0 ? {} : { keysIfUndelivered },
   };
+}
+
+/** Whether a word of a name is about `queue`, as in `queueName`, `target_queue` or `qeue`. */
+function resemblesQueue(name: string): boolean {
+  return name.split(/[-_]|(?<=[a-z])(?=[A-Z])/).map((word) => word.toLowerCase())
+    .some((word) => word.startsWith("queue") || damerauLevenshteinDistance(word, "queue") <= 1);
 }
 
 function checkBackoffs(schedule: readonly number[]): void {

@@ -2,6 +2,7 @@
 
 import { assert, assertEquals, assertLess, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
+import { RENEWS_TTL_MS } from "../../../client/request_options.ts";
 import { failure } from "../../support/client/fake_cluster.ts";
 import { BALANCER, FakeNetwork } from "../../support/client/fake_network.ts";
 
@@ -154,7 +155,7 @@ Deno.test("the client does not redial a member's own URL while that member has n
   assertEquals(network.sockets, 1);
 });
 
-const RENEWAL = { timeoutMs: 20_000, renewsTtlMs: 3_000 };
+const RENEWAL = { timeoutMs: 20_000, [RENEWS_TTL_MS]: 3_000 };
 
 Deno.test("slow lease renewals share one spare socket while the node stays slow", async () => {
   await using site = await behindProxy();

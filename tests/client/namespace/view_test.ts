@@ -52,7 +52,7 @@ Deno.test("no cursor, lease, extra option or nested transaction reaches keys out
   const lease = await shop.lease({ ttl: 600 });
   for (const key of ["a", "b", "shop/c"]) await kv.put(key, 1, { lease });
   assertEquals((await shop.leaseTime(lease.id))?.keys, ["c"]);
-  assertEquals(await shop.count({ key: "a" } as object), 1);
+  await assertRejects(() => shop.count({ key: "a" } as object), TypeError, '"key"');
   const { cursor } = await kv.listPage({ limit: 1 });
   await assertRejects(() => shop.listPage({ cursor: cursor! }), KvError, "another list");
   const nested = { json: { txn: { success: [put("a", 2).json] } }, read() {} };
@@ -132,8 +132,8 @@ Deno.test("deleteRange in a namespace rejects a null start, end or prefix and de
   const shop = kv.namespace("shop");
   await shop.put("a", 1);
   for (const field of ["start", "end", "prefix"]) {
-    await assertRejects(() => shop.deleteRange({ [field]: null }), KvError, "null");
-    await assertRejects(() => shop.txn().then(removeAll({ [field]: null })).commit(), KvError);
+    await assertRejects(() => shop.deleteRange({ [field]: null }), TypeError, "null");
+    assertThrows(() => removeAll({ [field]: null }), TypeError, "null");
   }
   assertEquals(await shop.count(), 1);
 });

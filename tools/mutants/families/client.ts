@@ -159,8 +159,8 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "if (known[name] !== null) continue;",
     killer: {
       harness: "test",
-      file: "client/write_options_test.ts",
-      name: "every write of a client and a namespace refuses an unknown option",
+      file: "client/option_names_test.ts",
+      name: "every method of a client and a namespace refuses an unknown option",
     },
   },
   {

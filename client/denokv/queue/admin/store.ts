@@ -18,7 +18,7 @@ export interface TxnJson {
 export interface QueueStore {
   /** Lists the keys and folders directly below a prefix. */
   folder(
-    fields: Pick<RequestOf<"folder">, "prefix" | "limit" | "startAfter">,
+    fields: Pick<RequestOf<"folder">, "limit" | "startAfter"> & { readonly prefix: string },
   ): Promise<ResponseOf<"folder">>;
   /** Reads the first entries of a range. The result's `cursor` is null if there are no more. */
   listPage(

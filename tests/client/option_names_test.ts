@@ -1,4 +1,4 @@
-// Writes refuse an option that they do not know. Reads, and the methods of Deno KV, ignore it.
+// Every call refuses an option that it does not know, except for Deno KV's own methods.
 
 /// <reference lib="deno.unstable" />
 
@@ -17,6 +17,7 @@ import {
   whenCount,
   whenEvery,
 } from "@raftkv/client";
+import { openKv } from "@raftkv/denokv";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { IN_MEMORY, InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { heavy } from "../support/heavy.ts";
@@ -36,7 +37,7 @@ type Calls<Subject> = {
   readonly [Name in keyof Subject]?: readonly ((subject: Subject) => Promise<unknown>)[];
 };
 
-const NAMESPACE_WRITES: Calls<Namespace> = {
+const NAMESPACE_CALLS: Calls<Namespace> = {
   put: [(kv) => kv.put("a", 1, UNKNOWN)],
   delete: [(kv) => kv.delete("a", UNKNOWN)],
   increment: [(kv) => kv.increment("a", UNKNOWN)],
@@ -51,6 +52,11 @@ const NAMESPACE_WRITES: Calls<Namespace> = {
     (kv) => kv.collection("c/", ANY).put("a", 1, UNKNOWN),
     (kv) => kv.collection("c/", ANY).update("a", () => 1, UNKNOWN),
     (kv) => kv.collection("c/", ANY).delete("a", UNKNOWN),
+    (kv) => kv.collection("c/", ANY).get("a", UNKNOWN),
+    (kv) => kv.collection("c/", ANY).list(UNKNOWN).next(),
+    (kv) => kv.collection("c/", ANY).mirror(UNKNOWN),
+    async (kv) => await kv.collection("c/", ANY).watch(UNKNOWN).next(),
+    async (kv) => await kv.collection("c/", ANY, UNKNOWN).get("a"),
   ],
   lease: [(kv) => kv.lease({ ...LONG, ...UNKNOWN })],
   adoptLease: [(kv) => kv.adoptLease("1", UNKNOWN)],
@@ -59,9 +65,18 @@ const NAMESPACE_WRITES: Calls<Namespace> = {
   tryLock: [(kv) => kv.tryLock("b", UNKNOWN)],
   withLock: [(kv) => kv.withLock("c", () => {}, UNKNOWN)],
   elect: [(kv) => kv.elect("a", UNKNOWN)],
+  get: [(kv) => kv.get("a", UNKNOWN)],
+  list: [(kv) => kv.list(UNKNOWN).next()],
+  listPage: [(kv) => kv.listPage(UNKNOWN)],
+  count: [(kv) => kv.count(UNKNOWN)],
+  watch: [(kv) => kv.watch(UNKNOWN).next(), (kv) => kv.watch({ initial: true, ...UNKNOWN }).next()],
+  mirror: [(kv) => kv.mirror("a", UNKNOWN)],
+  leaseTime: [(kv) => kv.leaseTime("1", UNKNOWN)],
+  elected: [(kv) => kv.elected("a", UNKNOWN)],
+  observe: [async (kv) => await kv.observe("a", UNKNOWN).next()],
 };
 
-const ADMIN_WRITES: Calls<ConnectedClient> = {
+const ADMIN_CALLS: Calls<ConnectedClient> = {
   applyRollback: [
     async (kv) => await kv.applyRollback(await kv.planRollback({ prefix: "a", to: 1 }), UNKNOWN),
   ],
@@ -70,25 +85,42 @@ const ADMIN_WRITES: Calls<ConnectedClient> = {
   takeSnapshot: [(kv) => kv.takeSnapshot(UNKNOWN)],
   changeMembers: [(kv) => kv.changeMembers({ remove: ["n9"] }, UNKNOWN)],
   moveLeader: [(kv) => kv.moveLeader("n9", UNKNOWN)],
+  planRollback: [(kv) => kv.planRollback({ prefix: "a", to: 1, ...UNKNOWN })],
+  leases: [(kv) => kv.leases(UNKNOWN).next()],
+  search: [(kv) => kv.search({ contains: "a", ...UNKNOWN })],
+  history: [(kv) => kv.history({ key: "a", ...UNKNOWN })],
+  diff: [(kv) => kv.diff({ from: 1, ...UNKNOWN })],
+  listKeys: [(kv) => kv.listKeys(UNKNOWN)],
+  folder: [(kv) => kv.folder(UNKNOWN)],
+  sizes: [(kv) => kv.sizes(UNKNOWN)],
+  changes: [(kv) => kv.changes(UNKNOWN)],
+  revisionAt: [(kv) => kv.revisionAt(UNKNOWN)],
+  members: [(kv) => kv.members(UNKNOWN)],
+  describeNode: [(kv) => kv.describeNode(UNKNOWN)],
+  samples: [(kv) => kv.samples(UNKNOWN)],
+  clients: [(kv) => kv.clients(UNKNOWN)],
+  leader: [(kv) => kv.leader(UNKNOWN)],
+  health: [(kv) => kv.health(UNKNOWN)],
+  metrics: [(kv) => kv.metrics(UNKNOWN)],
+  backup: [(kv) => kv.backup(UNKNOWN)],
+  auditLog: [(kv) => kv.auditLog(UNKNOWN)],
+  status: [(kv) => kv.status(UNKNOWN)],
 };
 
-const AUTH_WRITES: Calls<Auth> = {
+const AUTH_CALLS: Calls<Auth> = {
   configure: [(auth) => auth.configure({ audit: true }, UNKNOWN)],
   putRole: [(auth) => auth.putRole("app", {}, UNKNOWN)],
   deleteRole: [(auth) => auth.deleteRole("app", UNKNOWN)],
   createToken: [(auth) => auth.createToken("ci", { roles: ["root"], ...UNKNOWN })],
   bindCertificate: [(auth) => auth.bindCertificate("ci", { roles: ["root"], ...UNKNOWN })],
   revokeToken: [(auth) => auth.revokeToken("ci", UNKNOWN)],
+  status: [(auth) => auth.status(UNKNOWN)],
+  roles: [(auth) => auth.roles(UNKNOWN)],
+  tokens: [(auth) => auth.tokens(UNKNOWN)],
+  lastChange: [(auth) => auth.lastChange("a", UNKNOWN)],
 };
 
-/** The methods of the client and of `auth` that change nothing, or take no options. */
-const OTHER_METHODS: readonly string[] = [
-  ...["get", "list", "listPage", "listKeys", "count", "watch", "mirror", "elected", "observe"],
-  ...["leaseTime", "leases", "folder", "sizes", "search", "history", "changes", "diff"],
-  ...["revisionAt", "planRollback", "members", "describeNode", "samples", "clients", "status"],
-  ...["leader", "health", "metrics", "backup", "auditLog", "roles", "tokens", "lastChange"],
-  ...["namespace", "close"],
-];
+const METHODS_WITHOUT_OPTIONS: readonly string[] = ["namespace", "close"];
 
 /** Connects to a new node, and records the requests that may change something. */
 async function connectRecordingWrites(cluster: InProcessCluster) {
@@ -113,29 +145,29 @@ async function assertEachRefused<Subject>(subject: Subject, calls: Calls<Subject
 }
 
 Deno.test(
-  "every write of a client and a namespace refuses an unknown option, and sends nothing",
+  "every method of a client and a namespace refuses an unknown option, and writes nothing",
   heavy,
   async () => {
     await using cluster = new InProcessCluster(IN_MEMORY);
     await using kv = await connectRecordingWrites(cluster);
     await kv.put("a", 1);
     assertEquals(kv.writes.splice(0).at(-1)?.split(" ")[0], "PUT");
-    await assertEachRefused<Namespace>(kv, NAMESPACE_WRITES);
-    await assertEachRefused(kv.namespace("shop"), NAMESPACE_WRITES);
-    await assertEachRefused<ConnectedClient>(kv, ADMIN_WRITES);
-    await assertEachRefused(kv.auth, AUTH_WRITES);
+    await assertEachRefused<Namespace>(kv, NAMESPACE_CALLS);
+    await assertEachRefused(kv.namespace("shop"), NAMESPACE_CALLS);
+    await assertEachRefused<ConnectedClient>(kv, ADMIN_CALLS);
+    await assertEachRefused(kv.auth, AUTH_CALLS);
     assertEquals(kv.writes, []);
   },
 );
 
-Deno.test("every method of the client is in the table of writes, or listed as another method", async () => {
+Deno.test("every method of the client is in a table of calls, or takes no options", async () => {
   await using kv = connect({
     endpoints: ["http://n1.test"],
     fetch: () => Promise.reject(new TypeError()),
   });
   const listed = [
-    ...Object.keys({ ...NAMESPACE_WRITES, ...ADMIN_WRITES, ...AUTH_WRITES }),
-    ...OTHER_METHODS,
+    ...Object.keys({ ...NAMESPACE_CALLS, ...ADMIN_CALLS, ...AUTH_CALLS }),
+    ...METHODS_WITHOUT_OPTIONS,
   ];
   const methods = [...membersOf(kv), ...membersOf(kv.auth)]
     .flatMap(([key, { value }]) =>
@@ -144,7 +176,7 @@ Deno.test("every method of the client is in the table of writes, or listed as an
   assertEquals(
     new Set(methods),
     new Set(listed),
-    "Check the options of a write with checkOptionNames, and add it to a table here",
+    "Check the options of a method with checkOptionNames, and add it to a table here",
   );
 });
 
@@ -167,7 +199,7 @@ Deno.test(
   },
 );
 
-Deno.test("the writes and conditions of a transaction refuse an unknown option", () => {
+Deno.test("the operations and conditions of a transaction refuse an unknown option", () => {
   const selection = { start: "a", ...UNKNOWN };
   const parts = [
     () => put("a", 1, UNKNOWN),
@@ -175,6 +207,7 @@ Deno.test("the writes and conditions of a transaction refuse an unknown option",
     () => removeAll({ prefix: "a" }, UNKNOWN),
     () => removeAll(selection),
     () => increment("a", UNKNOWN),
+    () => range(selection),
     () => whenEvery(selection),
     () => whenCount(selection),
   ];
@@ -193,21 +226,11 @@ Deno.test("the error lists the known options, whatever the unknown option's valu
 });
 
 Deno.test(
-  "an embedded store refuses an unknown option of a write, and ignores one of a read",
+  "an embedded store refuses an unknown option",
   heavy,
   async () => {
     await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
-    await assertEachRefused<Namespace>(kv, NAMESPACE_WRITES);
-    await kv.put("a", 1);
-    const keys = { prefix: "a", ...UNKNOWN };
-    assertEquals((await kv.get("a", UNKNOWN))?.value, 1);
-    assertEquals(await kv.count(keys), 1);
-    assertEquals((await kv.listPage(keys)).items.length, 1);
-    assertEquals((await Array.fromAsync(kv.list(keys))).length, 1);
-    assertEquals((await kv.folder(keys)).items.length, 1);
-    assertEquals((await kv.txn().then(range(keys)).commit()).results[0]?.count, 1);
-    await using mirror = await kv.mirror("", UNKNOWN);
-    assertEquals(mirror.get("a"), 1);
+    await assertEachRefused<Namespace>(kv, NAMESPACE_CALLS);
   },
 );
 
@@ -272,7 +295,7 @@ Deno.test("the node refuses a misspelled field of an administrative change", hea
 });
 
 Deno.test(
-  "a custom state machine refuses an unknown option of a command, and ignores one of a query",
+  "a custom state machine refuses an unknown option of a command or a query",
   heavy,
   async () => {
     const counter = defineStateMachine({
@@ -282,11 +305,14 @@ Deno.test(
     });
     await using machine = await RaftKV.openMachine(counter, { directory: ":memory:", ...PATIENT });
     await assertRejects(() => machine.propose(1, UNKNOWN), TypeError, UNKNOWN_MESSAGE);
-    assertEquals(await machine.query(null, UNKNOWN), 0);
+    await assertRejects(() => machine.query(null, UNKNOWN), TypeError, UNKNOWN_MESSAGE);
+    await assertRejects(() => machine.query(null, { consistency: "stael" as never }), TypeError);
+    assertThrows(() => counter.encode(1, UNKNOWN), TypeError, UNKNOWN_MESSAGE);
+    assertEquals(await machine.query(null), 0);
   },
 );
 
-Deno.test("the writes of Deno KV ignore an unknown option, as Deno's own do", heavy, async () => {
+Deno.test("Deno KV's own methods ignore an unknown option, as in Deno", heavy, async () => {
   using reference = await Deno.openKv(":memory:");
   await using subject = await RaftKV.openKv({ directory: ":memory:", ...PATIENT });
   for (const kv of [reference, subject as unknown as Deno.Kv]) {
@@ -296,5 +322,56 @@ Deno.test("the writes of Deno KV ignore an unknown option, as Deno's own do", he
       await kv.atomic().set(["b"], 1, UNKNOWN).enqueue("job", UNKNOWN).commit(),
     ];
     assertEquals(results.map(({ ok }) => ok), [true, true, true]);
+    assertEquals((await kv.get(["a"], UNKNOWN)).value, 1);
+    assertEquals((await kv.getMany([["a"]], UNKNOWN))[0].value, 1);
+    assertEquals((await kv.list({ prefix: [], ...UNKNOWN }, UNKNOWN).next()).value?.key, ["a"]);
+    await kv.watch([["a"]], UNKNOWN).cancel();
   }
+});
+
+Deno.test("the methods that Deno KV lacks refuse an unknown option or selector", async () => {
+  await using kv = await openKv({ endpoints: ["http://n1.test"] });
+  assertThrows(() => kv.keys({ prefix: [] }, UNKNOWN), TypeError, UNKNOWN_MESSAGE);
+  assertThrows(() => kv.keys({ prefix: [], ...UNKNOWN }), TypeError, UNKNOWN_MESSAGE);
+  await assertRejects(() => kv.count({ prefix: [], ...UNKNOWN }), TypeError, UNKNOWN_MESSAGE);
+});
+
+Deno.test("enqueue refuses only the unknown options that resemble queue", heavy, async () => {
+  await using kv = await RaftKV.openKv({ directory: ":memory:", ...PATIENT });
+  for (
+    const name of ["queueName", "queuename", "Queue", "queues", "qeue", "target_queue", "toQueue"]
+  ) {
+    const options = { [name]: "mail" };
+    await assertRejects(() => kv.enqueue(1, options), TypeError, `"${name}"; did you mean queue?`);
+    assertThrows(() => kv.atomic().enqueue(1, options), TypeError, name);
+  }
+  assertEquals((await kv.queueStats()).ready, 0);
+  const foreign: object = {
+    idsIfUndelivered: ["a"],
+    topic: "a",
+    query: 1,
+    unique: 1,
+    enqueuedAt: 1,
+  };
+  await kv.enqueue(1, { ...foreign, queue: "mail" });
+  assertEquals((await kv.queueStats({ queue: "mail" })).ready, 1);
+});
+
+Deno.test("connect and openKv refuse an unknown option, and list only the public ones", async () => {
+  const endpoints = ["https://n1.test"];
+  for (const options of [{ endpoints, ...UNKNOWN }, { endpoints, tls: UNKNOWN }]) {
+    const { message } = assertThrows(() => connect(options), TypeError, UNKNOWN_MESSAGE);
+    assertEquals(/direct|database/.test(message), false);
+    await assertRejects(() => openKv(options), TypeError, UNKNOWN_MESSAGE);
+  }
+  await assertRejects(() => openKv({ endpoints, ...UNKNOWN }), TypeError, "timers, database");
+});
+
+Deno.test("update passes ttl and lease only to its write", heavy, async () => {
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
+  await kv.update("a", () => 1, LONG);
+  await using lease = await kv.lease(LONG);
+  await kv.update("b", () => 1, { lease });
+  assertEquals(typeof (await kv.get("a"))?.lease, "string");
+  assertEquals((await kv.get("b"))?.lease, lease.id);
 });
