@@ -103,6 +103,7 @@ export {
   type Deleted,
   type DeleteEvent,
   type DeleteResult,
+  type DeleteSelection,
   type DiffAnswer,
   type Elected,
   type ElectOptions,

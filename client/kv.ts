@@ -22,6 +22,7 @@ import type {
   WriteCondition,
 } from "./options.ts";
 import type { RequestOptions } from "./request_options.ts";
+import type { DeleteSelection } from "./txn/deletion.ts";
 import type { Selection } from "./txn/selection.ts";
 import type { StandardSchema } from "./collection/standard_schema.ts";
 import type { Txn } from "./txn/txn.ts";
@@ -128,7 +129,8 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
   delete(key: string, options?: RemoveOptions): Promise<DeleteAnswer>;
 
   /**
-   * Deletes all keys of a selection, at most 4,096, at one revision.
+   * Deletes all keys of a selection, at most 4,096, at one revision. To delete every key, pass
+   * `{ all: true }`.
    *
    * @example
    * ```ts
@@ -136,7 +138,7 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
    * const { deleted } = await kv.deleteRange({ prefix: "session/" });
    * ```
    */
-  deleteRange(selection: Selection, options?: RequestOptions): Promise<Deleted>;
+  deleteRange(selection: DeleteSelection, options?: RequestOptions): Promise<Deleted>;
 
   /**
    * Adds to a 64-bit counter; a key that does not exist counts as 0.

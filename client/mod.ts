@@ -59,6 +59,7 @@ export type {
   RemoveOptions,
   WriteCondition,
 } from "./options.ts";
+export type { DeleteSelection } from "./txn/deletion.ts";
 export { type Selection, under } from "./txn/selection.ts";
 export {
   SchemaError,

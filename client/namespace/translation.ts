@@ -1,9 +1,10 @@
 // Translates the requests of a namespace into those of the store, and the responses back. Each type of
 // message has its own function, so no value is ever taken for a key.
 
-import type { TypeOf } from "@raftkv/core/api";
+import { faultOfAll, type TypeOf } from "@raftkv/core/api";
 import { checkKey, KvError, type KvErrorCode } from "../kv_error.ts";
 import { HAS_FULL_KEY } from "../txn/compare.ts";
+import type { DeleteSelection } from "../txn/deletion.ts";
 import type { Selection } from "../txn/selection.ts";
 import type { TxnAnswer, TxnFields } from "../txn/txn.ts";
 import { KeyPrefix } from "../wire/key_prefix.ts";
@@ -60,22 +61,18 @@ export class NamespaceKeyTranslator {
     };
   }
 
-  /**
-   * Like `fullRange`, but for requests that must select keys explicitly, such as deletions. If one
-   * names none, it throws a `KvError` with `code`, which is the code that a node would respond with.
-   */
-  fullNamedRange<Request extends KeySelectionFields>(request: Request, code: KvErrorCode): Request {
-    if (hasKeySelection(request)) return this.fullRange(request);
-    throw invalidRequestError(
-      code,
-      "Cannot select keys: None are named; for all keys, pass an empty prefix",
-    );
+  /** Like `fullRange`, for a deletion. The node cannot tell that its range is a whole namespace. */
+  fullDeletion(deletion: KeySelectionFields & DeleteSelection): KeySelectionFields {
+    const fault = faultOfAll(deletion);
+    if (fault !== null) throw invalidRequestError("invalid_body", `The field all ${fault}`);
+    const { all: _, ...keys } = deletion;
+    return this.fullRange(keys);
   }
 
   fullTxn({ compare, success, failure }: TxnFields): TxnFields {
     return {
       compare: (compare as KeySelectionFields[])
-        .map((each) => HAS_FULL_KEY in each ? each : this.fullNamedRange(each, "invalid_body")),
+        .map((each) => HAS_FULL_KEY in each ? each : this.#fullNamedRange(each)),
       success: success.map((each) => this.#fullOperation(each)),
       failure: failure.map((each) => this.#fullOperation(each)),
     };
@@ -105,10 +102,20 @@ export class NamespaceKeyTranslator {
     return `In the namespace ${this.#name}: ${relative}`;
   }
 
+  /** Like `fullRange`, for a part of a transaction, which must name its keys. */
+  #fullNamedRange(part: KeySelectionFields): KeySelectionFields {
+    if (hasKeySelection(part)) return this.fullRange(part);
+    throw invalidRequestError(
+      "invalid_body",
+      "Cannot select keys: None are named; for all keys, pass an empty prefix",
+    );
+  }
+
   #fullOperation(operation: unknown): Record<string, KeySelectionFields> {
     const entries = Object.entries(operation as Record<string, KeySelectionFields>).map(
       ([kind, fields]) => {
-        if (OPERATIONS.includes(kind)) return [kind, this.fullNamedRange(fields, "invalid_body")];
+        if (kind === "delete") return [kind, this.fullDeletion(fields)];
+        if (OPERATIONS.includes(kind)) return [kind, this.#fullNamedRange(fields)];
         throw invalidRequestError(
           "invalid_body",
           `Cannot use the operation ${kind} in a namespace`,

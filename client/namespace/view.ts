@@ -11,7 +11,8 @@ import { type ClaimContext, claimMethods } from "../lease/claim_methods.ts";
 import type { Leases } from "../lease/leases.ts";
 import { Registration } from "../lease/registration.ts";
 import type { Requester } from "../request/requester.ts";
-import { SELECTION_OPTIONS, selectionFields, under } from "../txn/selection.ts";
+import { deletionFields } from "../txn/deletion.ts";
+import { selectionFields, under } from "../txn/selection.ts";
 import { type SendTxn, Txn } from "../txn/txn.ts";
 import { incrementFields, incrementResultOf } from "../txn/txn_operation.ts";
 import type { Updater } from "../updater.ts";
@@ -117,8 +118,7 @@ function createNamespacedKvMethods(
       return await kv.count({ ...options, ...range }).catch(rethrow);
     },
     async deleteRange(selection, options) {
-      checkOptionNames(selection, SELECTION_OPTIONS);
-      const range = translation.fullNamedRange(selectionFields(selection), "invalid_argument");
+      const range = translation.fullDeletion(deletionFields(selection));
       return await kv.deleteRange(range, options).catch(rethrow);
     },
     deletePrefix: async (relative, options) =>

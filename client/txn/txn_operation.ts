@@ -1,7 +1,8 @@
 // The operations of a transaction, each with the type of its result.
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
-import { type Selection, SELECTION_OPTIONS, selectionFields } from "./selection.ts";
+import { type DeleteSelection, deletionFields } from "./deletion.ts";
+import { type Selection, selectionFields } from "./selection.ts";
 import type { Kept } from "../wire/raw_json.ts";
 import { type Storable, valueFields } from "./value.ts";
 import { checkOptionNames, type OptionNames } from "../option_names.ts";
@@ -114,14 +115,13 @@ export function remove<T = Json>(
 
 const TXN_REMOVE_OPTIONS: OptionNames<Parameters<typeof remove>[1]> = { prevKv: true };
 
-/** Creates a transaction operation that deletes all keys of a selection. */
+/** Creates a transaction operation that deletes the keys of a selection, or with `all` every key. */
 export function removeAll<T = Json>(
-  selection: Selection,
+  selection: DeleteSelection,
   options: { readonly prevKv?: boolean } = {},
 ): TxnOperation<DeleteResult<T>> {
-  checkOptionNames(selection, SELECTION_OPTIONS);
   checkOptionNames(options, TXN_REMOVE_OPTIONS);
-  return createTxnOperation("delete", { ...selectionFields(selection), prevKv: options.prevKv });
+  return createTxnOperation("delete", { ...deletionFields(selection), prevKv: options.prevKv });
 }
 
 /** Creates a transaction operation that reads the keys of a selection. */

@@ -96,6 +96,7 @@ export { CLUSTER_OPERATIONS, CLUSTER_SHAPES } from "./operations/cluster.ts";
 export { KEY_OPERATIONS, KEY_SHAPES } from "./operations/keys.ts";
 export { PROTOCOL_OPERATIONS, PROTOCOL_SHAPES } from "./operations/protocols.ts";
 export { STORE_OPERATIONS, STORE_SHAPES } from "./operations/store.ts";
+export { faultOfAll } from "./deletion.ts";
 export { isLostInJson, typeNameOf } from "./json_values.ts";
 export { isDatabaseName } from "./database_name.ts";
 export { describeMemory, type MemoryJson } from "./memory.ts";

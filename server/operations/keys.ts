@@ -31,6 +31,7 @@ import {
   type CallFields,
   callOptionsOf,
   rangeBoundSchema,
+  strictBooleanSchema,
   zodErrorOption,
 } from "./fields.ts";
 import { requestKeyOf } from "./idempotency_key.ts";
@@ -44,6 +45,15 @@ export const RANGE_FIELDS = {
   start: rangeBoundSchema.optional().meta({ description: "The first key of the range." }),
   end: rangeBoundSchema.optional().meta({
     description: "The end of the range, which does not include this key.",
+  }),
+};
+
+/** The fields of a range to delete. */
+export const DELETED_RANGE_FIELDS = {
+  ...RANGE_FIELDS,
+  all: strictBooleanSchema.optional().meta({
+    description:
+      "Set this, and no prefix or bound, to delete every key. An empty prefix is refused.",
   }),
 };
 

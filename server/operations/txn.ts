@@ -1,6 +1,7 @@
 // The schema of a transaction, `{"compare": […], "success": […], "failure": […]}`.
 
 import { LIMITS } from "@raftkv/core";
+import { faultOfAll } from "@raftkv/core/api";
 import {
   type Compare,
   type IncrementOperation,
@@ -25,7 +26,7 @@ import {
   ttlSecondsSchema,
   zodErrorOption,
 } from "./fields.ts";
-import { RANGE_FIELDS as PREFIX_OR_BOUNDS } from "./keys.ts";
+import { DELETED_RANGE_FIELDS, RANGE_FIELDS as PREFIX_OR_BOUNDS } from "./keys.ts";
 import type { ParsedFields } from "./operation.ts";
 
 const MUST_BE_OBJECT_ERROR = zodErrorOption("must be an object");
@@ -188,11 +189,13 @@ const putOperationSchema = z.strictObject({
 });
 
 const deleteOperationSchema = z.strictObject(
-  { ...KEY_OR_RANGE_FIELDS, prevKv },
+  { ...KEY_OR_RANGE_FIELDS, ...DELETED_RANGE_FIELDS, prevKv },
   MUST_BE_OBJECT_ERROR,
 ).transform(
   (fields, context): Operation => {
-    const range = parseKeyOrRange(fields, context);
+    const fault = faultOfAll(fields);
+    if (fault !== null) return addZodIssue(context, fault, { path: ["all"] });
+    const range = parseKeyOrRange(fields.all === true ? { prefix: KEY_FIRST } : fields, context);
     return fields.key === undefined
       ? { kind: "delete_range", ...range, ...prevKvOption(fields) }
       : { kind: "delete", key: fields.key, ...prevKvOption(fields) };

@@ -73,7 +73,7 @@ export const KEY_OPERATIONS = {
     path: "/v1/kv",
     subject: "Keys",
     permission: "write",
-    query: { "...": "Range & Call", prevKv: "boolean?" },
+    query: { "...": "Range & Call", all: "boolean?", prevKv: "boolean?" },
     header: "Idempotent",
     response: { "...": "Deleted & Revision" },
   },

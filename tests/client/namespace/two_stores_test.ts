@@ -17,6 +17,7 @@ import {
   whenCount,
   whenEvery,
 } from "@raftkv/client";
+import { faultOfAll } from "@raftkv/core/api";
 import { RaftKV } from "@raftkv/embed";
 import { Prng } from "../../../sim/nodes/world/prng.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -52,6 +53,7 @@ function drawCall(prng: Prng): Call {
     { start: key, end: other },
     { prefix: key, end: other },
   ])!;
+  const deleted = faultOfAll(selection) === null ? selection : { all: true };
   const [reverse, prevKv] = [prng.chance(0.5), prng.chance(0.7)];
   const condition = prng.pick([
     when(key).exists(),
@@ -63,7 +65,7 @@ function drawCall(prng: Prng): Call {
     put(other, value, { prevKv }),
     increment(key),
     remove(other, { prevKv }),
-    removeAll(selection, { prevKv }),
+    removeAll(deleted, { prevKv }),
     range({ ...selection, reverse, keysOnly: prng.chance(0.3), limit: 3 }),
   ]);
   if (prng.chance(0.3)) return (kv) => kv.put(key, value);
@@ -76,7 +78,7 @@ function drawCall(prng: Prng): Call {
     (kv) => kv.increment(key),
     (kv) => kv.update(key, (found) => found?.key ?? null),
     (kv) => kv.count(selection),
-    (kv) => kv.deleteRange(selection),
+    (kv) => kv.deleteRange(prevKv ? deleted : selection),
     (kv) => kv.deletePrefix(key),
     (kv) => Array.fromAsync(kv.list({ ...selection, reverse, pageSize: 2 })),
     async (kv) => {

@@ -86,7 +86,7 @@ const REQUESTS: readonly (readonly string[])[] = [
   ["/nowhere"],
   ["/health"],
   ["/cluster/members"],
-  ["-X", "DELETE", "/v1/kv?prefix="],
+  ["-X", "DELETE", "/v1/kv?all=true"],
 ];
 
 /** Sends all requests to a new node, and returns what it answers. */

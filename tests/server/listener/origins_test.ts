@@ -34,7 +34,7 @@ const WRITES = [
   ["PUT", "/kv/a"],
   ["PUT", "/v1/kv/a"],
   ["DELETE", "/kv/a"],
-  ["DELETE", "/v1/kv?prefix="],
+  ["DELETE", "/v1/kv?all=true"],
   ["POST", "/v1/txn"],
   ["POST", "/sessions"],
   ["POST", "/v1/leases/1/keepalive"],

@@ -1,6 +1,6 @@
 // What may be asked of the interface, as a request and not yet as HTTP.
 
-import type { Range, Value } from "./values.ts";
+import { deletionOf, type Range, type Value } from "./values.ts";
 
 /** Through which route a key is reached. */
 export type RouteKind = "kv" | "v1" | "byQuery";
@@ -174,7 +174,7 @@ function operationJson(operation: Operation): string {
         `${ttl === undefined ? "" : `,"ttl":"${ttl}"`}}}`;
     }
     case "delete":
-      return `{"delete":{${rangeJson(operation.range)},"prevKv":${operation.prevKv}}}`;
+      return `{"delete":{${rangeJson(deletionOf(operation.range))},"prevKv":${operation.prevKv}}}`;
     case "range": {
       const { range, limit, order, keysOnly, countOnly } = operation;
       return `{"range":{${rangeJson(range)},"limit":${limit},"order":"${order}",` +
@@ -195,6 +195,6 @@ export function incrementJson(
     `${min === undefined ? "" : `,"min":"${min}"`}${max === undefined ? "" : `,"max":${max}`}}`;
 }
 
-function rangeJson(range: Range): string {
+function rangeJson(range: object): string {
   return Object.entries(range).map(([name, text]) => `"${name}":${JSON.stringify(text)}`).join(",");
 }

@@ -71,6 +71,7 @@ const BAD_QUERY: Readonly<Record<string, readonly string[]>> = {
   ttl: integersBut(1, 1_000_000_000),
   consistency: ["", "Stale", "leases", "0"],
   explain: ["", "2", "yes"],
+  all: FLAGS,
   prevKv: FLAGS,
   keysOnly: FLAGS,
   countOnly: FLAGS,

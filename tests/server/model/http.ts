@@ -9,7 +9,7 @@ import {
   txnJson,
 } from "./actions.ts";
 import type { ModelApi } from "./api.ts";
-import { keyOf, type Range } from "./values.ts";
+import { deletionOf, keyOf } from "./values.ts";
 
 type Query = Call["query"];
 
@@ -68,7 +68,7 @@ export function callOf(action: Exclude<Action, { readonly do: "wait" }>, api: Mo
       return get("/v1/kv", [...query, ...revisionQuery(action.back, api)]);
     }
     case "deleteRange": {
-      const query = [...rangeQuery(action.range), ...flag("prevKv", action.prevKv)];
+      const query = [...rangeQuery(deletionOf(action.range)), ...flag("prevKv", action.prevKv)];
       const headers = nameHeader(action.once, api);
       return { method: "DELETE", path: "/v1/kv", query, headers, body: null };
     }
@@ -153,8 +153,10 @@ function post(path: string, body: string | null, headers: Call["headers"]): Call
   return { method: "POST", path, query: [], headers, body };
 }
 
-function rangeQuery(range: Range): Query {
-  return Object.entries(range).map(([name, text]) => [name, text] as const);
+function rangeQuery(range: object): Query {
+  return Object.entries(range).map(([name, value]) => [name, `${value}`] as const).map((
+    [name, text],
+  ) => [name, text] as const);
 }
 
 function revisionQuery(back: number | null, api: ModelApi): Query {

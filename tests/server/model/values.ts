@@ -74,6 +74,12 @@ export function boundsOf(range: Range): KeyRange {
   return { start, end: `${start.slice(0, -1)}${next}` as Key };
 }
 
+/** Returns the fields with which a request deletes a range: `all` if it has every key. */
+export function deletionOf(range: Range): Range | { readonly all: true } {
+  const { start, end } = boundsOf(range);
+  return end === null && start <= "\0" ? { all: true } : range;
+}
+
 /** Whether two ranges have a key in common that anyone could write. */
 export function overlap(a: Range, b: Range): boolean {
   const beginsBeforeEnd = ({ start }: KeyRange, { end }: KeyRange) => end === null || start < end;

@@ -126,7 +126,7 @@ Deno.test("large list, transaction and delete responses arrive complete over HTT
   const success = ["a", "b"].map((key) => ({ get: { key } }));
   const txn = await request("/v1/txn", { method: "POST", body: JSON.stringify({ success }) });
   assertEquals((await txn.json()).responses.length, 2);
-  const deleted = await request("/v1/kv?prefix=&prevKv=true", { method: "DELETE" });
+  const deleted = await request("/v1/kv?all=true&prevKv=true", { method: "DELETE" });
   assertEquals((await deleted.json()).prevKvs.length, 2);
 });
 

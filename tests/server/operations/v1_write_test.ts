@@ -89,7 +89,7 @@ Deno.test("a range delete takes one revision and requires an explicit prefix or 
   for (const query of ["", "prevKv=true", "timeout=1s"]) {
     await assertFailure(await remove(query), 400, "invalid_argument");
   }
-  assertEquals(await (await remove("prefix=")).json(), { deleted: 2, revision: 9 });
+  assertEquals(await (await remove("all=true")).json(), { deleted: 2, revision: 9 });
 });
 
 Deno.test("a range delete of more than 4,096 keys fails with range_too_large and deletes nothing", async () => {
@@ -252,7 +252,7 @@ Deno.test("an invalid transaction gets the specific error code and proposes noth
   for (let depth = 1; depth < 9; depth++) nested = { success: [{ txn: nested }] };
   const cases: [unknown, string][] = [
     [{ success: [put, put] }, "duplicate_key"],
-    [{ failure: [put, { delete: { prefix: "" } }] }, "duplicate_key"],
+    [{ failure: [put, { delete: { all: true } }] }, "duplicate_key"],
     [{ success: Array.from({ length: 129 }, () => get) }, "too_many_operations"],
     [{ success: Array.from({ length: 20_000 }, () => get) }, "too_many_operations"],
     [nested, "too_many_operations"],

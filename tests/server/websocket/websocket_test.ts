@@ -135,9 +135,14 @@ Deno.test("conditional puts, delete, increment, txn and deleteRange return their
       }),
     );
     assertEquals(succeeded, true);
-    const { deleted } = resultOf(await client.ask({ op: "deleteRange", prefix: "" }));
+    const { deleted } = resultOf(await client.ask({ op: "deleteRange", all: true }));
     assertEquals(deleted, 2);
-    assertEquals((await client.ask({ op: "deleteRange" })).error.code, "invalid_argument");
+    for (const keys of [{}, { prefix: "" }, { start: "" }]) {
+      assertEquals(
+        (await client.ask({ op: "deleteRange", ...keys })).error.code,
+        "invalid_argument",
+      );
+    }
   }));
 
 Deno.test("a request repeated with the same idempotencyKey returns the first result, marked as replayed", () =>
