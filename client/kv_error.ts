@@ -2,6 +2,7 @@
 
 import type { FailureCode, Outcome } from "@raftkv/core/api";
 import { brand } from "./brand.ts";
+import { checkString } from "./option_names.ts";
 
 /**
  * The stable name of a failure: one of the server's; `unrecognized` for a response that is not of
@@ -97,13 +98,18 @@ export async function nullOnErrorCode<T>(code: KvErrorCode, found: Promise<T>): 
 /**
  * Validates a key before it is sent.
  *
+ * @throws {TypeError} if it is no string
  * @throws {KvError} `invalid_key` if the key is empty or has an unpaired surrogate
  */
 export function checkKey(key: string): void {
-  if (key === "") throw invalidKeyError("Invalid key: It is empty");
-  if (!key.isWellFormed()) throw invalidKeyError("Invalid key: It contains an unpaired surrogate");
+  if (checkString("key", key) === "") {
+    throw invalidRequestError("invalid_key", "Invalid key: It is empty");
+  }
+  if (key.isWellFormed()) return;
+  throw invalidRequestError("invalid_key", "Invalid key: It contains an unpaired surrogate");
 }
 
-function invalidKeyError(message: string): KvError {
-  return new KvError(message, { code: "invalid_key", retryable: false, outcome: "not_applied" });
+/** Creates the error of a request that the client does not send. */
+export function invalidRequestError(code: KvErrorCode, message: string): KvError {
+  return new KvError(message, { code, retryable: false, outcome: "not_applied" });
 }

@@ -3,10 +3,10 @@
 import type { TypeOf } from "@raftkv/core/api";
 import { nullOnErrorCode } from "../kv_error.ts";
 import { under } from "../txn/selection.ts";
+import { KEY_BYTES_MAX } from "../wire/operation.ts";
 import {
   BULK_OPTIONS,
   type BulkOptions,
-  KEY_BYTES_MAX,
   KEYS_PER_PAGE_MAX,
   type Send,
   withCombinedOutcome,

@@ -1,18 +1,13 @@
 // Finds the writes that bring a prefix back to an earlier state.
 
 import type { TypeOf } from "@raftkv/core/api";
+import { KEY_BYTES_MAX } from "../wire/operation.ts";
 import { type RawValue, rawValueOf } from "../wire/raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import { isClaimKey } from "../lease/claim_keys.ts";
 import { checkOptionNames, checkString, type OptionNames } from "../option_names.ts";
 import { mergeByKey } from "./key_order.ts";
-import {
-  type BulkOptions,
-  forEachConcurrently,
-  KEY_BYTES_MAX,
-  KEYS_PER_PAGE_MAX,
-  type Send,
-} from "./send.ts";
+import { type BulkOptions, forEachConcurrently, KEYS_PER_PAGE_MAX, type Send } from "./send.ts";
 
 /** The earlier state of a key, to which a rollback restores it. */
 export interface PastEntry {

@@ -29,9 +29,6 @@ export const BULK_OPTIONS: OptionNames<BulkOptions> = {
   onProgress: true,
 };
 
-/** The longest key or range bound that a request may have, in bytes. */
-export const KEY_BYTES_MAX = 2_048;
-
 /** The greatest number of keys in one page of a range read. */
 export const KEYS_PER_PAGE_MAX = 1_000;
 

@@ -2,7 +2,7 @@
 // message has its own function, so no value is ever taken for a key.
 
 import { faultOfAll, type TypeOf } from "@raftkv/core/api";
-import { checkKey, KvError, type KvErrorCode } from "../kv_error.ts";
+import { checkKey, invalidRequestError, type KvError } from "../kv_error.ts";
 import { HAS_FULL_KEY } from "../txn/compare.ts";
 import type { DeleteSelection } from "../txn/deletion.ts";
 import type { Selection } from "../txn/selection.ts";
@@ -38,9 +38,6 @@ export class NamespaceKeyTranslator {
   /** @throws {KvError} `invalid_key`, also for the empty key, which the prefix would hide */
   fullKey(key: string): string {
     checkKey(key);
-    if (typeof key !== "string") {
-      throw invalidRequestError("invalid_key", "Invalid key: It is not a string");
-    }
     return this.prefix.add(key);
   }
 
@@ -138,8 +135,4 @@ export class NamespaceKeyTranslator {
 
 function hasKeySelection({ key, prefix, start, end }: KeySelectionFields): boolean {
   return [key, prefix, start, end].some((each) => each !== undefined);
-}
-
-function invalidRequestError(code: KvErrorCode, message: string): KvError {
-  return new KvError(message, { code, retryable: false, outcome: "not_applied" });
 }

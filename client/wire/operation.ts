@@ -14,6 +14,9 @@ import {
 import { stringifyWithRawValues } from "./raw_json.ts";
 import { type Check, hasShape } from "./response_checks.ts";
 
+/** The longest key or range bound that a request may have, in bytes. */
+export const KEY_BYTES_MAX = 2_048;
+
 /** The fields of an operation; undefined ones are not sent. */
 export type OperationFields = Readonly<Record<string, unknown>>;
 

@@ -98,6 +98,7 @@ export { PROTOCOL_OPERATIONS, PROTOCOL_SHAPES } from "./operations/protocols.ts"
 export { STORE_OPERATIONS, STORE_SHAPES } from "./operations/store.ts";
 export { faultOfAll } from "./deletion.ts";
 export { isLostInJson, typeNameOf } from "./json_values.ts";
+export { isRequestId } from "./request_id.ts";
 export { isDatabaseName } from "./database_name.ts";
 export { describeMemory, type MemoryJson } from "./memory.ts";
 export {

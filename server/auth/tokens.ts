@@ -1,5 +1,6 @@
 // Makes and hashes tokens.
 
+import { isRequestId } from "@raftkv/core/api";
 import { createHash, createHmac } from "node:crypto";
 import type { Host } from "../host/host.ts";
 
@@ -40,5 +41,5 @@ export function parseBearerToken(header: string | undefined): string | undefined
  * "".
  */
 export function requestIdIfSafeToLog(given: unknown): string {
-  return typeof given === "string" && /^[!-~]{1,128}$/.test(given) ? given : "";
+  return isRequestId(given) ? given : "";
 }

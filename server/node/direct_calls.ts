@@ -2,10 +2,10 @@
 // operations, as WebSocket messages do. Values are passed encoded, so the program and the store
 // share no objects.
 //
-// Any unusual call is declined before it has an effect, and the client then sends it to the Hono
-// app. So only the app has to report invalid fields and to budget memory for a large body.
+// A large call is declined before it has an effect, and the client then sends it to the Hono app. So
+// only the app has to budget memory for a large body. An invalid call is refused here.
 
-import { type FailureBody, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
+import { ApiError, type FailureBody, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
 import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity";
 import { requestIdIfSafeToLog } from "../auth/tokens.ts";
@@ -105,7 +105,9 @@ export class DirectCalls {
         ? null
         : this.#parse(request);
       if (call === null) return null;
-      const paced = call.kind === "read" ? this.#paced(call, mustReadsWait) : call;
+      const paced = call instanceof ApiError || call.kind !== "read"
+        ? call
+        : this.#paced(call, mustReadsWait);
       const content = await this.#execute(paced, request);
       const response = { content, from: this.#source };
       const isLong = (typeof content === "string" || content instanceof Uint8Array) &&
@@ -138,12 +140,10 @@ export class DirectCalls {
     return { nodeId, clusterId, storeId, leaderId, membersIndex: service.membership().index };
   }
 
-  #parse({ op, fields, body, store }: DirectRequest): ServiceCall | null {
+  /** Returns the call of a request, the error of an invalid one, or null to decline it. */
+  #parse({ op, fields, body, store }: DirectRequest): ServiceCall | ApiError | null {
     const operation = this.#options.operations.get(op);
     if (operation === undefined || isOtherStore(this.#source, store)) return null;
-    if (fields.requestId !== undefined && requestIdIfSafeToLog(fields.requestId) === "") {
-      return null;
-    }
     try {
       if (body === undefined) return operation.parseCall(fields, this.#services);
       const input = new IncrementalJsonParser(body);
@@ -153,8 +153,9 @@ export class DirectCalls {
         Object.assign(requireJsonObject(input.result), fields),
         this.#services,
       );
-    } catch {
-      return null;
+    } catch (thrown) {
+      // The app reports and logs an internal error.
+      return thrown instanceof ApiError ? thrown : null;
     }
   }
 
@@ -166,7 +167,7 @@ export class DirectCalls {
   }
 
   async #execute(
-    call: ServiceCall,
+    call: ServiceCall | ApiError,
     { op, fields, token }: DirectRequest,
   ): Promise<DirectResponse["content"]> {
     const { service } = this.#services;
@@ -177,6 +178,7 @@ export class DirectCalls {
     const observation = route.begin(caller, "in_process");
     monitor.clients.onRequest(caller);
     try {
+      if (call instanceof ApiError) throw call;
       const { result } = await authorizeAndAwaitCall(service, call, caller);
       const body = result.message ?? result.json;
       const content = typeof body === "string" || body instanceof Uint8Array

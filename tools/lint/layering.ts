@@ -60,8 +60,8 @@ const SERVER_ORDER: readonly string[] = [
 /** The lower parts of `client/`. Each imports only those before it, and the others import any. */
 const CLIENT_ORDER: readonly string[] = [
   "brand.ts",
-  "kv_error.ts",
   "option_names.ts",
+  "kv_error.ts",
   "request_options.ts",
   "time",
   "wire",

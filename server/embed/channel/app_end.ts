@@ -65,7 +65,6 @@ export class AppEnd {
       // The channel loses nothing, so a second copy would only wait behind the first.
       onSocket?.(() => true);
       const call = callOf(request);
-      if (call === null) return Promise.resolve(null);
       if (kind === "write") {
         const reply = this.#write({ ...call, handle }, signal);
         if (order.isFirst(request.fields.idempotencyKey)) onPosted?.();
@@ -162,17 +161,14 @@ export class AppEnd {
   }
 }
 
-/**
- * Returns the message of a request. Null if a field has a type that cannot be posted, for which the
- * node would decline it too.
- */
-function callOf(given: DirectRequest): Omit<CallMessage, "id"> | null {
+/** Returns the message of a request. */
+function callOf(given: DirectRequest): Omit<CallMessage, "id"> {
   let request = given;
   for (const name in given.fields) {
     const value = given.fields[name];
     if (value instanceof Uint8Array) {
       request = { ...given, fields: { ...given.fields, [name]: withOwnBuffer(value) } };
-    } else if (!PLAIN_TYPES.includes(typeof value)) return null;
+    }
   }
   return withTrace({ kind: "call", request } as const);
 }
@@ -181,5 +177,3 @@ function callOf(given: DirectRequest): Omit<CallMessage, "id"> | null {
 function withTrace<Message>(message: Message): Message {
   return hasTracer() ? { ...message, trace: activeTraceHeaders() } : message;
 }
-
-const PLAIN_TYPES = ["string", "number", "boolean"];

@@ -55,7 +55,7 @@ Deno.test("the client replaces a dead socket even if every request is aborted be
   while (value === undefined && time.nowMs() < 5_000) {
     const giveUp = new AbortController();
     time.after(100, () => giveUp.abort());
-    value = (await time.run(kv.get("a", giveUp).catch(() => null)))?.value;
+    value = (await time.run(kv.get("a", { signal: giveUp.signal }).catch(() => null)))?.value;
   }
   assertEquals(value, 1);
 });

@@ -154,9 +154,7 @@ function post(path: string, body: string | null, headers: Call["headers"]): Call
 }
 
 function rangeQuery(range: object): Query {
-  return Object.entries(range).map(([name, value]) => [name, `${value}`] as const).map((
-    [name, text],
-  ) => [name, text] as const);
+  return Object.entries(range).map(([name, value]) => [name, `${value}`] as const);
 }
 
 function revisionQuery(back: number | null, api: ModelApi): Query {
