@@ -31,9 +31,8 @@ export function checkOptionNames(
   // `isUrgent && { … }` gives no options, but `team && { prefix: team }` must not give all keys.
   if (options === undefined || (!options && known.prefix === undefined)) return;
   // An array or a promise would pass for an object without options.
-  const type = typeNameOf(options);
-  if (type !== "Object") {
-    throw new TypeError(`The options must be an object, not of the type ${type}`);
+  if (typeNameOf(options) !== "Object") {
+    throw new TypeError(`The options must be an object, not ${describeType(options)}`);
   }
   for (const name in options) {
     if (known[name] === true) continue;
@@ -55,5 +54,11 @@ export function checkOptionNames(
  */
 export function checkString(name: string, value: unknown): string {
   if (typeof value === "string") return value;
-  throw new TypeError(`The ${name} must be a string, not ${typeNameOf(value).toLowerCase()}`);
+  throw new TypeError(`The ${name} must be a string, not ${describeType(value)}`);
+}
+
+function describeType(value: unknown): string {
+  if (value === null || value === undefined) return `${value}`;
+  const type = typeNameOf(value).toLowerCase();
+  return `${/^[aeio]/.test(type) ? "an" : "a"} ${type}`;
 }

@@ -15,6 +15,7 @@ import { startMember } from "@raftkv/embed/member";
 import type { StoreNode } from "@raftkv/server";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { heavy } from "../support/heavy.ts";
+import { slow } from "../support/needs.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const HALF_EMOJI = "😀".slice(0, 1);
@@ -100,7 +101,7 @@ async function outcomesAt(kv: ConnectedClient): Promise<string[]> {
   return outcomes;
 }
 
-Deno.test("odd arguments have the same outcome on every transport", heavy, async () => {
+Deno.test("[system] odd arguments have the same outcome on every transport", slow, async () => {
   await using cluster = new InProcessCluster();
   await using bySocket = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" });
   await using byHttp = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" });

@@ -194,7 +194,7 @@ function handleOf(node: RunningNode, time: VirtualTime): Kv {
     endpoints: [node.url],
     discover: false,
     timers: time,
-    ...PATIENT,
+    timeoutMs: PATIENT.timeoutMs,
     ...inProcessClientOptions(node as StoreNode, {} as FlagRewriter, time),
   });
 }
