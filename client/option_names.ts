@@ -12,8 +12,8 @@ import { typeNameOf } from "@raftkv/core/api";
 type OptionKind = true | "selector" | "flag";
 
 /**
- * The names of all options of a type. A literal of this type can neither lack one nor add one. Write
- * it out beside the type, since the compiler does not look for extra names in a spread.
+ * The names of all options of a type. A literal of this type can neither lack one nor add one. Spread
+ * only the names of a type that it extends, since the compiler does not look for extra names there.
  */
 export type OptionNames<Options> = Readonly<Record<keyof NonNullable<Options>, OptionKind>>;
 

@@ -7,7 +7,7 @@ import type { ClaimOptions } from "./lease/claim.ts";
 import type { OperationFields } from "./wire/operation.ts";
 import type { RequestOptions } from "./request_options.ts";
 import { revisionOf, type Seen } from "./txn/compare.ts";
-import type { Selection } from "./txn/selection.ts";
+import { type Selection, SELECTION_OPTIONS } from "./txn/selection.ts";
 import type { OpenSocket } from "./connection/socket.ts";
 import type { TlsOptions } from "./runtime/tls_options.ts";
 import type { Timers } from "./time/timers.ts";
@@ -136,14 +136,8 @@ export const READ_OPTIONS: OptionNames<ReadOptions> = {
 };
 
 export const COUNT_OPTIONS: OptionNames<Selection & ReadOptions> = {
-  prefix: "selector",
-  start: "selector",
-  end: "selector",
-  consistency: true,
-  revision: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
+  ...SELECTION_OPTIONS,
+  ...READ_OPTIONS,
 };
 
 /** The condition of a write. If it does not hold, the write rejects with `precondition_failed`. */
@@ -214,17 +208,10 @@ export interface ListOptions extends ReadOptions, Selection {
 }
 
 export const LIST_OPTIONS: OptionNames<ListOptions> = {
-  prefix: "selector",
-  start: "selector",
-  end: "selector",
+  ...COUNT_OPTIONS,
   maxItems: true,
   pageSize: true,
   reverse: "flag",
-  consistency: true,
-  revision: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
 };
 
 /** The keys that {@linkcode Kv.listPage} reads, and which page of them. */
@@ -236,18 +223,11 @@ export interface ListPageOptions extends Omit<ListOptions, "maxItems"> {
 }
 
 export const LIST_PAGE_OPTIONS: OptionNames<ListPageOptions> = {
-  prefix: "selector",
-  start: "selector",
-  end: "selector",
+  ...COUNT_OPTIONS,
   limit: true,
   pageSize: true,
   cursor: true,
   reverse: "flag",
-  consistency: true,
-  revision: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
 };
 
 /** The options of {@linkcode Kv.elect}: those of a lock, and the value that the leader publishes. */
