@@ -22,6 +22,7 @@ import type {
   WriteCondition,
 } from "./options.ts";
 import type { RequestOptions } from "./request_options.ts";
+import type { DeleteSelection } from "./txn/deletion.ts";
 import type { Selection } from "./txn/selection.ts";
 import type { StandardSchema } from "./collection/standard_schema.ts";
 import type { Txn } from "./txn/txn.ts";
@@ -84,8 +85,8 @@ export interface Compacted extends ResponseOf<"compact"> {
  * more wait.
  *
  * Every method rejects with a {@linkcode KvError} if it fails, with the reason of the caller's
- * signal if the caller aborts it, and with a `TypeError` for a value that JSON cannot express. A
- * write also rejects with a `TypeError` for an option that it does not know. The client retries
+ * signal if the caller aborts it, and with a `TypeError` for an unknown option or a value that
+ * JSON cannot express. An iterator rejects at its first step. The client retries
  * writes until their outcome is known or the time is over; they are applied at most once.
  */
 export interface Kv extends ClusterMethods, AsyncDisposable {
@@ -128,7 +129,8 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
   delete(key: string, options?: RemoveOptions): Promise<DeleteAnswer>;
 
   /**
-   * Deletes all keys of a selection, at most 4,096, at one revision.
+   * Deletes all keys of a selection, at most 4,096, at one revision. To delete every key, pass
+   * `{ all: true }`.
    *
    * @example
    * ```ts
@@ -136,7 +138,7 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
    * const { deleted } = await kv.deleteRange({ prefix: "session/" });
    * ```
    */
-  deleteRange(selection: Selection, options?: RequestOptions): Promise<Deleted>;
+  deleteRange(selection: DeleteSelection, options?: RequestOptions): Promise<Deleted>;
 
   /**
    * Adds to a 64-bit counter; a key that does not exist counts as 0.

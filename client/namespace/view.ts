@@ -11,7 +11,8 @@ import { type ClaimContext, claimMethods } from "../lease/claim_methods.ts";
 import type { Leases } from "../lease/leases.ts";
 import { Registration } from "../lease/registration.ts";
 import type { Requester } from "../request/requester.ts";
-import { SELECTION_OPTIONS, selectionFields, under } from "../txn/selection.ts";
+import { deletionFields } from "../txn/deletion.ts";
+import { selectionFields, under } from "../txn/selection.ts";
 import { type SendTxn, Txn } from "../txn/txn.ts";
 import { incrementFields, incrementResultOf } from "../txn/txn_operation.ts";
 import type { Updater } from "../updater.ts";
@@ -22,7 +23,7 @@ import { watch } from "../watch/watcher.ts";
 import { callOf } from "../wire/operation.ts";
 import { NamespaceKeyTranslator } from "./translation.ts";
 import { checkOptionNames } from "../option_names.ts";
-import { INCREMENT_OPTIONS } from "../options.ts";
+import { COUNT_OPTIONS, INCREMENT_OPTIONS, LIST_PAGE_OPTIONS } from "../options.ts";
 
 /** The parts of a client that its namespace views share. */
 interface ViewContext extends ClaimContext {
@@ -53,11 +54,11 @@ export function createNamespaceView(context: ViewContext, name: string): Namespa
     list: (options = {}) =>
       iterateRangeEntries({ listPage: requests.listPage, timing: watching }, options),
     watch: (options = {}) => watch(watching, options, (asked) => requester.holdWrites(asked)),
-    mirror: (prefix, options) => Mirror.open(watching, { ...options, prefix }),
+    mirror: (prefix, options) => Mirror.open(watching, { prefix, options }),
     register: (key, value, options = {}) =>
       Registration.open({ ...watching, kv: requests, leases, places }, { key, value, options }),
-    collection: (prefix, schema, { onInvalid } = {}) =>
-      new Collection(view, prefix, { schema, onInvalid, watching }),
+    collection: (prefix, schema, options) =>
+      new Collection(view, prefix, { schema, options, watching }),
   };
   return view;
 }
@@ -106,17 +107,18 @@ function createNamespacedKvMethods(
       return incrementResultOf(prefix.removeFrom(response));
     },
     async listPage(options = {}) {
+      checkOptionNames(options, LIST_PAGE_OPTIONS);
       const range = translation.fullRange(selectionFields(options));
       const page = await kv.listPage({ ...options, ...range }).catch(rethrow);
       return { ...page, items: page.items.map((entry) => prefix.removeFrom(entry)) };
     },
     async count(options = {}) {
+      checkOptionNames(options, COUNT_OPTIONS);
       const range = translation.fullRange(selectionFields(options));
       return await kv.count({ ...options, ...range }).catch(rethrow);
     },
     async deleteRange(selection, options) {
-      checkOptionNames(selection, SELECTION_OPTIONS);
-      const range = translation.fullNamedRange(selectionFields(selection), "invalid_argument");
+      const range = translation.fullDeletion(deletionFields(selection));
       return await kv.deleteRange(range, options).catch(rethrow);
     },
     deletePrefix: async (relative, options) =>

@@ -14,6 +14,9 @@ import {
 import { stringifyWithRawValues } from "./raw_json.ts";
 import { type Check, hasShape } from "./response_checks.ts";
 
+/** The longest key or range bound that a request may have, in bytes. */
+export const KEY_BYTES_MAX = 2_048;
+
 /** The fields of an operation; undefined ones are not sent. */
 export type OperationFields = Readonly<Record<string, unknown>>;
 
@@ -74,24 +77,6 @@ export function callOf<Name extends OperationName>(
     check: (body): body is ResponseOf<Name> => hasShape(body, specOf(op).response!),
     prefer: prefer ?? (fields.consistency === "stale" ? "any" : "leader"),
   };
-}
-
-/**
- * Picks the fields of an operation out of a method's options.
- *
- * @throws {TypeError} if a field outside the body is null, which HTTP would send as a string
- */
-export function pickOperationFields<Name extends OperationName>(
-  op: Name,
-  options: object,
-): RequestOf<Name> {
-  const fields = Object.entries(options).filter(([name]) => httpFieldLocationsOf(op).has(name));
-  for (const [name, value] of fields) {
-    if (value === null && httpFieldLocationsOf(op).get(name) !== "body") {
-      throw new TypeError(`Cannot use null as ${name}: Omit the option instead`);
-    }
-  }
-  return Object.fromEntries(fields) as RequestOf<Name>;
 }
 
 /** How long a node's `status` waits for a silent member if the request has no timeout. */
