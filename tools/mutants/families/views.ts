@@ -112,7 +112,7 @@ export const VIEWS: readonly Mutant[] = [
     file: BUDGET,
     anchor: "view.isVital ? STALL_THRESHOLD_MS : READER_LOAD_MS_MAX",
     replacement: "READER_LOAD_MS_MAX",
-    killer: budget("the node's own snapshot fails if the scratch file does not return"),
+    killer: budget("fails if the scratch file does not return its blocks within"),
   },
   {
     row: "own 661",
