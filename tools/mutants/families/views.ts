@@ -70,7 +70,8 @@ export const VIEWS: readonly Mutant[] = [
     row: "own 647",
     bug: "the scratch file keeps its space while the log finds the disk full",
     file: BUDGET,
-    anchor: "for (const view of views.viewsInFile()) view.fail(this.#failure(NO_ROOM_REASON));",
+    anchor:
+      "for (const view of this.#machine.views.viewsInFile()) view.fail(this.#failure(NO_ROOM_REASON));",
     replacement: "",
     killer: budget("the scratch file gives its space back when the log finds the disk full"),
   },
