@@ -31,9 +31,11 @@ export function checkOptionNames(
   // `isUrgent && { … }` gives no options, but `team && { prefix: team }` must not give all keys.
   if (options === undefined || (!options && known.prefix === undefined)) return;
   // An array or a promise would pass for an object without options.
-  if (typeNameOf(options) !== "Object") {
+  const type = typeNameOf(options);
+  if (type !== "Object" && type !== "Module") {
     throw new TypeError(`The options must be an object, not ${describeType(options)}`);
   }
+  if (Object.getPrototypeOf(options) !== Object.prototype) checkSelectorsAreOwn(options, known);
   for (const name in options) {
     if (known[name] === true) continue;
     const value = options[name as never] as unknown;
@@ -45,6 +47,25 @@ export function checkOptionNames(
       throw new TypeError(`The option ${name} must be true or false`);
     }
   }
+}
+
+/** A copy of the options would lack an inherited selector, such as a getter of a class. */
+function checkSelectorsAreOwn(options: object, known: Readonly<Record<string, OptionKind>>): void {
+  for (const name in known) {
+    if (known[name] !== "selector" || !(name in options) || Object.hasOwn(options, name)) continue;
+    throw new TypeError(`The ${name} must not be inherited: Pass a plain object`);
+  }
+}
+
+/**
+ * Refuses an argument after the last one of a call, as in `list({}, { prefix })`. A number passes,
+ * since `Array.map` adds one.
+ *
+ * @throws {TypeError} if there is one
+ */
+export function checkNoSurplusArgument(surplus: unknown): void {
+  if (surplus === undefined || typeof surplus === "number") return;
+  throw new TypeError("The call has an argument too many, which it would ignore");
 }
 
 /**

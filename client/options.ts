@@ -88,7 +88,7 @@ const CONNECT_OPTIONS: OptionNames<ConnectOptions> = {
   token: true,
   tls: true,
   timeoutMs: true,
-  discover: true,
+  discover: "flag",
   fetch: true,
   fetchOnce: true,
   webSocket: true,

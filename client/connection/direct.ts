@@ -31,7 +31,7 @@ import { httpRequestToStore, readAttemptResult } from "./http.ts";
 
 export { Limiter } from "../time/limiter.ts";
 export { RequestScope } from "../time/request_scope.ts";
-export { checkOptionNames, type OptionNames } from "../option_names.ts";
+export { checkNoSurplusArgument, checkOptionNames, type OptionNames } from "../option_names.ts";
 export { systemTimers } from "../time/timers.ts";
 
 /** A request to the node in the same process. */

@@ -1,7 +1,7 @@
 // The methods of a database.
 
 import { batchesOfStream, type BatchLimits } from "@raftkv/client/bulk";
-import { checkOptionNames, type OptionNames } from "@raftkv/client/direct";
+import { checkNoSurplusArgument, checkOptionNames, type OptionNames } from "@raftkv/client/direct";
 import type { ReadRange } from "@raftkv/core/kv-connect";
 import { AtomicBuilder, COMMIT_VERSIONSTAMP } from "./atomic_builder.ts";
 import { isRangeTooLarge } from "./connection.ts";
@@ -132,7 +132,8 @@ export class ClusterKv implements DenoKv {
     return expireAtMs > 0 ? new Date(expireAtMs) : null;
   }
 
-  async deletePrefix(prefix: KvKey): Promise<void> {
+  async deletePrefix(prefix: KvKey, surplus?: never): Promise<void> {
+    checkNoSurplusArgument(surplus);
     try {
       await this.atomic().deletePrefix(prefix).commit();
     } catch (error) {

@@ -1,6 +1,7 @@
 // Opens a database of a cluster.
 
 import type { ConnectOptions, TokenSource } from "@raftkv/client";
+import { checkNoSurplusArgument } from "@raftkv/client/direct";
 import { checkConnectOptions, checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";
 import { ClusterKv } from "./cluster_kv.ts";
 import { type ClientReference, Connection } from "./connection.ts";
@@ -22,11 +23,13 @@ export interface OpenKvOptions<Token extends TokenSource = string> extends Conne
  * @throws {TypeError} if an option is unknown, if an endpoint, the name of the database, the token or a
  *   certificate is wrong, or if the runtime is not based on V8
  */
-export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
+export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv>;
+export function openKv(options: OpenKvOptions<TokenSource>, surplus?: never): Promise<DenoKv> {
   return new Promise((resolve) => {
     if (!Array.isArray(options?.endpoints)) {
       throw new TypeError('Cannot open the database: Expected { endpoints: ["http://…"] }');
     }
+    checkNoSurplusArgument(surplus);
     checkConnectOptions(options, { database: true });
     const { database = "default" } = options;
     resolve(openKvWithClient(database, () => {

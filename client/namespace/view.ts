@@ -22,7 +22,7 @@ import { Mirror } from "../watch/mirror.ts";
 import { watch } from "../watch/watcher.ts";
 import { callOf } from "../wire/operation.ts";
 import { NamespaceKeyTranslator } from "./translation.ts";
-import { checkOptionNames } from "../option_names.ts";
+import { checkNoSurplusArgument, checkOptionNames } from "../option_names.ts";
 import { COUNT_OPTIONS, INCREMENT_OPTIONS, LIST_PAGE_OPTIONS } from "../options.ts";
 
 /** The parts of a client that its namespace views share. */
@@ -51,9 +51,14 @@ export function createNamespaceView(context: ViewContext, name: string): Namespa
     lease: (options) => kv.lease(options),
     adoptLease: (id, options) => kv.adoptLease(id, options),
     update: (key, change, options = {}) => updater.update(key, change, options),
-    list: (options = {}) =>
-      iterateRangeEntries({ listPage: requests.listPage, timing: watching }, options),
-    watch: (options = {}) => watch(watching, options, (asked) => requester.holdWrites(asked)),
+    list(options = {}, surplus?: never) {
+      checkNoSurplusArgument(surplus);
+      return iterateRangeEntries({ listPage: requests.listPage, timing: watching }, options);
+    },
+    watch(options = {}, surplus?: never) {
+      checkNoSurplusArgument(surplus);
+      return watch(watching, options, (asked) => requester.holdWrites(asked));
+    },
     mirror: (prefix, options) => Mirror.open(watching, { prefix, options }),
     register: (key, value, options = {}) =>
       Registration.open({ ...watching, kv: requests, leases, places }, { key, value, options }),
@@ -106,13 +111,15 @@ function createNamespacedKvMethods(
       const response = await requester.write(callOf("increment", fields), options).catch(rethrow);
       return incrementResultOf(prefix.removeFrom(response));
     },
-    async listPage(options = {}) {
+    async listPage(options = {}, surplus?: never) {
+      checkNoSurplusArgument(surplus);
       checkOptionNames(options, LIST_PAGE_OPTIONS);
       const range = translation.fullRange(selectionFields(options));
       const page = await kv.listPage({ ...options, ...range }).catch(rethrow);
       return { ...page, items: page.items.map((entry) => prefix.removeFrom(entry)) };
     },
-    async count(options = {}) {
+    async count(options = {}, surplus?: never) {
+      checkNoSurplusArgument(surplus);
       checkOptionNames(options, COUNT_OPTIONS);
       const range = translation.fullRange(selectionFields(options));
       return await kv.count({ ...options, ...range }).catch(rethrow);

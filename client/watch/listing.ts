@@ -17,7 +17,9 @@ export async function* iterateRangeEntries<T>(
   checkOptionNames(options, LIST_OPTIONS);
   const { maxItems = Infinity, ...page } = options;
   const { pageSize } = page;
-  if (Number.isNaN(Number(maxItems))) throw new RangeError(`Cannot list: maxItems is ${maxItems}`);
+  if (maxItems === null || Number.isNaN(Number(maxItems))) {
+    throw new RangeError(`Cannot list: maxItems is ${maxItems}`);
+  }
   const growingPage = adaptivePageReader(listPage, timing);
   let left = maxItems;
   let position: { readonly cursor?: string } = {};

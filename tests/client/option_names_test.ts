@@ -375,3 +375,38 @@ Deno.test("update passes ttl and lease only to its write", heavy, async () => {
   assertEquals(typeof (await kv.get("a"))?.lease, "string");
   assertEquals((await kv.get("b"))?.lease, lease.id);
 });
+
+Deno.test("an inherited selector or an argument too many is an error, and selects nothing", async () => {
+  await using store = await RaftKV.open({ directory: ":memory:" });
+  class Jobs {
+    get prefix(): string {
+      return "jobs/";
+    }
+  }
+  const mistakes = [[new Jobs()], [Object.create({ start: "jobs/" })], [{}, { prefix: "jobs/" }]];
+  for (const kv of [store, store.namespace("shop")]) {
+    for (const given of mistakes as [never][]) {
+      await assertRejects(async () => await kv.list(...given).next(), TypeError);
+      await assertRejects(async () => await kv.watch(...given).next(), TypeError);
+      await assertRejects(() => kv.listPage(...given), TypeError);
+      await assertRejects(() => kv.count(...given), TypeError);
+    }
+    await assertRejects(() => kv.list({ maxItems: null as never }).next(), RangeError);
+    assertEquals(await Promise.all([{ prefix: "a" }].map(kv.count.bind(kv))), [0]);
+  }
+  await assertRejects(() => store.listKeys(new Jobs()), TypeError, "inherited");
+});
+
+Deno.test("Deno KV's deletePrefix and openKv refuse an argument too many", async () => {
+  const options = { endpoints: ["http://127.0.0.1:1"] };
+  await assertRejects(() => Reflect.apply(openKv, null, [options, "shop"]), TypeError, "too many");
+  using kv = await openKv(options);
+  const call = () => Reflect.apply(kv.deletePrefix, kv, [["a"], { dryRun: true }]);
+  await assertRejects(call, TypeError, "too many");
+});
+
+Deno.test("the options of connect may be a module", async () => {
+  const source = 'export const endpoints = ["http://127.0.0.1:1"], timeoutMs = 7;';
+  await using kv = connect(await import(`data:text/javascript,${source}`));
+  await assertRejects(() => kv.get("a"), KvError);
+});
