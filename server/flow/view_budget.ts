@@ -66,8 +66,15 @@ const WRITE_RETRY_MS = 1_000;
 /** A reader's view fails if the file takes this long to return what it needs next. No writer waits. */
 const READER_LOAD_MS_MAX = 30_000;
 
+/**
+ * What a load of the node's own snapshot takes beyond this counts against the deadline of the next ones,
+ * and quicker loads make up for it. Otherwise reads just within the deadline would starve the writers.
+ * A load is at most 128 reads, which take a quarter of this time at 3 ms each.
+ */
+const TOLERABLE_LOAD_MS = 250;
+
 const SLOW_FILE_REASON = "Its scratch file does not keep up with the writes";
-const HUNG_FILE_REASON = "Its scratch file does not respond";
+const HUNG_FILE_REASON = "Its scratch file does not respond in time";
 const NO_ROOM_REASON = "Its scratch file has no room";
 const MANY_READS_REASON = "Too many long reads run at once";
 
@@ -86,6 +93,8 @@ export class ViewBudget {
   /** The last vital view whose blocks were to be spilled, and the one that has replaced it after a failure. */
   #vital: RegisteredView | undefined;
   #vitalAfterFailure: RegisteredView | undefined;
+  /** By how much the loads of a vital view have exceeded `TOLERABLE_LOAD_MS`. */
+  readonly #lateMs = new WeakMap<RegisteredView, number>();
   #isClosed = false;
 
   constructor(options: ViewBudgetOptions) {
@@ -158,11 +167,17 @@ export class ViewBudget {
 
   /** Ends a view that the file keeps waiting. A timer does it, since a stopping node runs no reviews. */
   #limitLoad(view: RegisteredView, load: Promise<void>): void {
-    const timer = this.#options.host.clock.setTimer(
-      view.isVital ? STALL_THRESHOLD_MS : READER_LOAD_MS_MAX,
+    const { clock } = this.#options.host;
+    const lateMs = this.#lateMs.get(view) ?? 0;
+    const dueMs = clock.nowMs() + TOLERABLE_LOAD_MS;
+    const timer = clock.setTimer(
+      view.isVital ? STALL_THRESHOLD_MS - lateMs : READER_LOAD_MS_MAX,
       () => view.fail(this.#failure(HUNG_FILE_REASON)),
     );
-    void load.then(() => timer.cancel());
+    void load.then(() => {
+      timer.cancel();
+      this.#lateMs.set(view, Math.max(0, lateMs + clock.nowMs() - dueMs));
+    });
   }
 
   #maybeSpill(): void {

@@ -338,6 +338,23 @@ for (const [who, limitMs] of [["a reader", 30_000], ["the node's own snapshot", 
   });
 }
 
+Deno.test("the node's own snapshot fails if its reads are slow, though each meets the deadline", async () => {
+  for (const [readMs, isFailing] of [[100, false], [2_000, true]] as const) {
+    const node = new Node();
+    const snapshot = node.backUp({ isVital: true });
+    await node.overwrite();
+    node.file.readHang = Promise.withResolvers();
+    const result = snapshot.read().catch(() => false);
+    while (snapshot.view.failure === null && node.machine.views.vital !== undefined) {
+      await node.cycle();
+      node.clock.advance(readMs);
+      node.file.readHang.resolve();
+      node.file.readHang = Promise.withResolvers();
+    }
+    assertEquals([await result, node.failures.length], isFailing ? [false, 1] : [true, 0]);
+  }
+});
+
 Deno.test("the node's own snapshot does not wait for the reads of backups", async () => {
   const node = new Node();
   const backups = Array.from({ length: 2 * READ_HANDLE_COUNT }, () => node.backUp());

@@ -111,7 +111,7 @@ export const VIEWS: readonly Mutant[] = [
     row: "own 660",
     bug: "the node's own snapshot waits for the scratch file as long as a reader does",
     file: BUDGET,
-    anchor: "view.isVital ? STALL_THRESHOLD_MS : READER_LOAD_MS_MAX",
+    anchor: "view.isVital ? STALL_THRESHOLD_MS - lateMs : READER_LOAD_MS_MAX",
     replacement: "READER_LOAD_MS_MAX",
     killer: budget("fails if the scratch file does not return its blocks within"),
   },
