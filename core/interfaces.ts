@@ -52,7 +52,8 @@ export interface Storage {
 
   /**
    * Rejects if the log's files were deleted or replaced since the first call of this method. All
-   * later calls on this storage then fail too. It may run concurrently with other calls.
+   * later calls on this storage then fail too. It may run concurrently with other calls. If it cannot
+   * read the log, it rejects with a `RetryableReadError`.
    */
   checkInPlace?(): Promise<void>;
 

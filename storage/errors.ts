@@ -181,8 +181,8 @@ export class StoreFailedError extends Error {
 }
 
 /**
- * A read has failed with an error that says nothing about the disk, such as too many open files. The
- * data may well be intact, and the store stays usable. `cause` is that error.
+ * A read has failed, and the caller should repeat it later. The store stays usable. `cause` is the error
+ * of the read, such as too many open files.
  */
 export class RetryableReadError extends Error {
   /** Always `RetryableReadError`. */

@@ -5,7 +5,7 @@
 import { errorMessageOf, LIMITS, type Storage } from "@raftkv/core";
 import { isCorrupt, type LogIndex, type NodeId } from "@raftkv/core/raft";
 import type { Input, StorageTask } from "@raftkv/core/replica";
-import { RetryableReadError } from "@raftkv/storage";
+import { isUnrelatedToDisk, RetryableReadError } from "@raftkv/storage";
 import { sleep } from "../host/clock.ts";
 import type { Clock } from "../host/host.ts";
 import type { DiskReads, FileReads } from "../flow/disk_reads.ts";
@@ -13,7 +13,7 @@ import type { DiskReads, FileReads } from "../flow/disk_reads.ts";
 type ReadTask = Extract<StorageTask, { kind: "read_entries" | "read_chunk" }>;
 
 interface StorageReadsOptions {
-  readonly store: Pick<Storage, "readEntries" | "readSnapshot">;
+  readonly store: Pick<Storage, "readEntries" | "readSnapshot" | "checkInPlace">;
   readonly clock: Clock;
   readonly reads: DiskReads;
   readonly isStopped: () => boolean;
@@ -73,6 +73,17 @@ export class StorageReads {
     return snapshot.track(this.#retry(read, snapshot));
   }
 
+  /** Rejects if the log's files were deleted or replaced. A read that fails is only reported. */
+  async checkInPlace(): Promise<void> {
+    const { store, reads: { log } } = this.#options;
+    try {
+      await store.checkInPlace?.();
+    } catch (error) {
+      if (!(error instanceof RetryableReadError)) throw error;
+      report(error, log);
+    }
+  }
+
   async #readChunk(
     { to, meta, offsetBytes }: Extract<ReadTask, { kind: "read_chunk" }>,
   ): Promise<Input> {
@@ -104,11 +115,15 @@ export class StorageReads {
         return await read();
       } catch (error) {
         if (!(error instanceof RetryableReadError) || isStopped()) throw error;
-        reads.onFailed(errorMessageOf(error.cause), { isDamage: false });
+        report(error, reads);
         await sleep(clock, RETRY_MS);
       }
     }
   }
+}
+
+function report({ cause }: RetryableReadError, reads: FileReads): void {
+  reads.onFailed(errorMessageOf(cause), { isDamage: !isUnrelatedToDisk(cause) });
 }
 
 function isSameChunk(one: ReadTask, other: ReadTask): boolean {

@@ -2,8 +2,7 @@
 // writes and syncs an open file that has been unlinked, but the next start would not find that
 // file.
 
-import { LostLogError } from "../errors.ts";
-import { isUnrelatedToDisk } from "../vfs/deno_vfs.ts";
+import { LostLogError, RetryableReadError } from "../errors.ts";
 import type { Directory } from "../vfs/vfs.ts";
 import type { Wal } from "../wal/wal.ts";
 import { INCARNATION_FILE_NAME } from "./incarnation.ts";
@@ -39,6 +38,7 @@ export class DeletedLogDetector {
    * written over it.
    *
    * @throws {LostLogError} if a file is missing or overwritten, or another file has taken its name
+   * @throws {RetryableReadError} if the end of the log cannot be read, which shows no loss
    */
   async check(): Promise<void> {
     const directory = this.#directory;
@@ -73,8 +73,8 @@ export class DeletedLogDetector {
       await file.readAt(offsetBytes - COMMIT_RECORD_TAIL_BYTES, commit).finally(() => file.close());
     } catch (error) {
       // A missing file is reported by the next check.
-      if (isUnrelatedToDisk(error) || await this.#directory.fileId?.(name) === null) return false;
-      throw error;
+      if (await this.#directory.fileId?.(name) === null) return false;
+      throw new RetryableReadError(error);
     }
     return commit.every((byte) => byte === 0) && this.#wal.segmentNames.includes(name);
   }

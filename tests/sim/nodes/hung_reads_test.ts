@@ -241,6 +241,20 @@ Deno.test(
     }, LONG_LOG),
 );
 
+Deno.test("a lone node whose disk fails to read its log says so, and takes writes", () =>
+  withThreeNodes(async (site, { operator }) => {
+    const only = site.leader!;
+    const { run } = only;
+    only.drive.fails = (kind) => kind === "read";
+    await site.world.sleep(3_000);
+    assert(only.run === run);
+    await operator.curl(only).put("a", 1);
+    assertMatch(
+      (await problemsOf(operator)).join(),
+      /found damage in its log .* Input\/output error/,
+    );
+  }, { ...LONG_LOG, joiners: 0 }));
+
 Deno.test(
   "a read that fails for too many open files is repeated, and is no damage",
   heavy,
