@@ -15,6 +15,9 @@ type WalView = Pick<Wal, "segmentNames" | "durableEnd">;
  */
 const COMMIT_RECORD_TAIL_BYTES = 28;
 
+/** While reads fail, every other unchecked end is forgotten each time that there are this many. */
+const ENDS_MAX = 256;
+
 /**
  * Detects that a store's log segments or its incarnation file were deleted or replaced while in
  * use.
@@ -24,8 +27,8 @@ export class DeletedLogDetector {
   readonly #wal: WalView;
   /** The file ids (see `Directory.fileId`) that the previous check found, by file name. */
   #ids: ReadonlyMap<string, string> = new Map();
-  /** The end of the log at the last check. */
-  #end: WalView["durableEnd"] | null = null;
+  /** The end of the log at the last complete check, and at those since that could not read it. */
+  #ends: WalView["durableEnd"][] = [];
 
   constructor(directory: Directory, wal: WalView) {
     this.#directory = directory;
@@ -57,13 +60,14 @@ export class DeletedLogDetector {
     this.#ids = ids;
     // Copying an older version over a segment keeps its file id, but leaves zeros between the end
     // of that version and later batches. So check that the last commit records are still there.
-    const before = this.#end;
+    const before = this.#ends.at(-1);
     const now = this.#wal.durableEnd;
-    const hasGrown = before?.name !== now.name || before.offsetBytes !== now.offsetBytes;
-    for (const end of before !== null && hasGrown ? [before, now] : [now]) {
+    if (this.#ends.length >= ENDS_MAX) this.#ends = this.#ends.filter((_, at) => at % 2 === 1);
+    if (before?.name !== now.name || before.offsetBytes !== now.offsetBytes) this.#ends.push(now);
+    for (const end of this.#ends) {
       if (await this.#isBlankBefore(end)) throw this.#lost(end.name);
     }
-    this.#end = now;
+    this.#ends = [now];
   }
 
   async #isBlankBefore({ name, offsetBytes }: WalView["durableEnd"]): Promise<boolean> {

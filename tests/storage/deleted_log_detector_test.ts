@@ -1,0 +1,31 @@
+// The check of an open log while its reads fail.
+
+import { assertRejects } from "@std/assert";
+import { type Directory, LostLogError, RetryableReadError } from "@raftkv/storage";
+import { DeletedLogDetector } from "../../storage/directory/deleted_log_detector.ts";
+
+for (const failedChecks of [5, 1_000]) {
+  Deno.test(`a log that was overwritten during ${failedChecks} failed checks counts as lost once it is readable`, async () => {
+    const bytes = new Uint8Array(100 * (failedChecks + 2)).fill(1);
+    let isReadable = false;
+    const file = {
+      readAt(offsetBytes: number, target: Uint8Array) {
+        if (!isReadable) return Promise.reject(new Error("Input/output error"));
+        target.set(bytes.subarray(offsetBytes, offsetBytes + target.length));
+        return Promise.resolve(target.length);
+      },
+      close() {},
+    };
+    const directory = { fileId: () => Promise.resolve("1"), open: () => Promise.resolve(file) };
+    const wal = { segmentNames: ["wal"], durableEnd: { name: "wal", offsetBytes: 100 } };
+    const detector = new DeletedLogDetector(directory as unknown as Directory, wal);
+    for (let count = 0; count < failedChecks; count++) {
+      await assertRejects(() => detector.check(), RetryableReadError);
+      wal.durableEnd = { name: "wal", offsetBytes: wal.durableEnd.offsetBytes + 100 };
+    }
+    // The copy lacks some batches, and later ones were written after it.
+    bytes.fill(0, 0.4 * bytes.length, 0.7 * bytes.length);
+    isReadable = true;
+    await assertRejects(() => detector.check(), LostLogError);
+  });
+}
