@@ -58,13 +58,13 @@ function checkSelectorsAreOwn(options: object, known: Readonly<Record<string, Op
 }
 
 /**
- * Refuses an argument after the last one of a call, as in `list({}, { prefix })`. A number passes,
- * since `Array.map` adds one.
+ * Refuses an argument after the last one of a call, as in `list({}, { prefix })`. The index and the
+ * array that `Array.map` adds pass.
  *
  * @throws {TypeError} if there is one
  */
-export function checkNoSurplusArgument(surplus: unknown): void {
-  if (surplus === undefined || typeof surplus === "number") return;
+export function checkNoSurplusArgument(surplus: readonly unknown[]): void {
+  if (surplus[0] === undefined || Array.isArray(surplus[1])) return;
   throw new TypeError("The call has an argument too many, which it would ignore");
 }
 

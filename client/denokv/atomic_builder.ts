@@ -1,6 +1,7 @@
 // Collects checks and mutations. As in `Deno.Kv`, a value is copied when it is added, and keys and
 // limits are checked at the commit.
 
+import { checkNoSurplusArgument } from "@raftkv/client/direct";
 import { fromHex, toHex } from "@raftkv/core/bytes";
 import {
   type AtomicWrite,
@@ -92,7 +93,8 @@ export class AtomicBuilder implements AtomicOperation {
     return this.mutate({ type: "delete", key });
   }
 
-  deletePrefix(prefix: KvKey): this {
+  deletePrefix(prefix: KvKey, ...surplus: never[]): this {
+    checkNoSurplusArgument(surplus);
     this.#changes.push({ type: "deletePrefix", key: prefix });
     return this;
   }

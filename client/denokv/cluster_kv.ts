@@ -132,7 +132,7 @@ export class ClusterKv implements DenoKv {
     return expireAtMs > 0 ? new Date(expireAtMs) : null;
   }
 
-  async deletePrefix(prefix: KvKey, surplus?: never): Promise<void> {
+  async deletePrefix(prefix: KvKey, ...surplus: never[]): Promise<void> {
     checkNoSurplusArgument(surplus);
     try {
       await this.atomic().deletePrefix(prefix).commit();

@@ -24,7 +24,7 @@ export interface OpenKvOptions<Token extends TokenSource = string> extends Conne
  *   certificate is wrong, or if the runtime is not based on V8
  */
 export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv>;
-export function openKv(options: OpenKvOptions<TokenSource>, surplus?: never): Promise<DenoKv> {
+export function openKv(options: OpenKvOptions<TokenSource>, ...surplus: never[]): Promise<DenoKv> {
   return new Promise((resolve) => {
     if (!Array.isArray(options?.endpoints)) {
       throw new TypeError('Cannot open the database: Expected { endpoints: ["http://…"] }');

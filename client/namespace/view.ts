@@ -51,11 +51,11 @@ export function createNamespaceView(context: ViewContext, name: string): Namespa
     lease: (options) => kv.lease(options),
     adoptLease: (id, options) => kv.adoptLease(id, options),
     update: (key, change, options = {}) => updater.update(key, change, options),
-    list(options = {}, surplus?: never) {
+    list(options = {}, ...surplus: never[]) {
       checkNoSurplusArgument(surplus);
       return iterateRangeEntries({ listPage: requests.listPage, timing: watching }, options);
     },
-    watch(options = {}, surplus?: never) {
+    watch(options = {}, ...surplus: never[]) {
       checkNoSurplusArgument(surplus);
       return watch(watching, options, (asked) => requester.holdWrites(asked));
     },
@@ -111,14 +111,14 @@ function createNamespacedKvMethods(
       const response = await requester.write(callOf("increment", fields), options).catch(rethrow);
       return incrementResultOf(prefix.removeFrom(response));
     },
-    async listPage(options = {}, surplus?: never) {
+    async listPage(options = {}, ...surplus: never[]) {
       checkNoSurplusArgument(surplus);
       checkOptionNames(options, LIST_PAGE_OPTIONS);
       const range = translation.fullRange(selectionFields(options));
       const page = await kv.listPage({ ...options, ...range }).catch(rethrow);
       return { ...page, items: page.items.map((entry) => prefix.removeFrom(entry)) };
     },
-    async count(options = {}, surplus?: never) {
+    async count(options = {}, ...surplus: never[]) {
       checkNoSurplusArgument(surplus);
       checkOptionNames(options, COUNT_OPTIONS);
       const range = translation.fullRange(selectionFields(options));

@@ -397,12 +397,19 @@ Deno.test("an inherited selector or an argument too many is an error, and select
   await assertRejects(() => store.listKeys(new Jobs()), TypeError, "inherited");
 });
 
-Deno.test("Deno KV's deletePrefix and openKv refuse an argument too many", async () => {
+Deno.test("connect, openKv and Deno KV's deletePrefix refuse an argument too many", async () => {
   const options = { endpoints: ["http://127.0.0.1:1"] };
   await assertRejects(() => Reflect.apply(openKv, null, [options, "shop"]), TypeError, "too many");
   using kv = await openKv(options);
-  const call = () => Reflect.apply(kv.deletePrefix, kv, [["a"], { dryRun: true }]);
-  await assertRejects(call, TypeError, "too many");
+  for (const given of [[["a"], { dryRun: true }], [["user"], 1]] as unknown as [never][]) {
+    await assertRejects(() => kv.deletePrefix(...given), TypeError, "too many");
+    assertThrows(() => kv.atomic().deletePrefix(...given), TypeError, "too many");
+  }
+  assertThrows(
+    () => Reflect.apply(connect, null, [options, { token: "t" }]),
+    TypeError,
+    "too many",
+  );
 });
 
 Deno.test("the options of connect may be a module", async () => {
