@@ -63,7 +63,7 @@ export const FAULTS: readonly Fault[] = [
     what: "a node is killed, or its machine loses power",
     share: 0.7,
     async cause(site, { machine, durationMs, prng }) {
-      if (prng.chance(0.5)) await waitForNextWrite(site, { machine, prng });
+      if (prng.chance(0.5)) await site.whileArmed(waitForNextWrite(site, { machine, prng }));
       // The machine may have been retired during the wait. Cutting its power would then silence
       // another machine that has taken over its address.
       if (!site.machines.has(machine)) return;
@@ -78,7 +78,7 @@ export const FAULTS: readonly Fault[] = [
     share: 0.5,
     async cause(site, { machine, durationMs }) {
       const process = machine.run?.process;
-      await waitForNextDiskChange(site, machine);
+      await site.whileArmed(waitForNextDiskChange(site, machine));
       if (process === undefined) return;
       process.beforeSend = (to) => {
         const isToPeer = [...site.machines].some(({ address }) => address === to);
@@ -88,7 +88,7 @@ export const FAULTS: readonly Fault[] = [
         site.world.spawn(() => site.startAfter(machine, durationMs));
         return false;
       };
-      await site.world.sleep(FAULT_TRIGGER_WAIT_MS_MAX);
+      await site.whileArmed(site.world.sleep(FAULT_TRIGGER_WAIT_MS_MAX));
       process.beforeSend = () => true;
     },
   },
@@ -138,7 +138,7 @@ export const FAULTS: readonly Fault[] = [
         await site.untilReleased();
         if (machine.run === run) await machine.stop();
       });
-      await site.endAfter(stopped, () => drive.extraMs = 0);
+      await site.endAfter(site.whileArmed(stopped), () => drive.extraMs = 0);
       await site.startAfter(machine, durationMs / 4);
     },
   },

@@ -151,7 +151,7 @@ export class Storm {
       // A fault that has already begun may take effect a little later, so each poll ends the faults
       // again.
       if (!site.isHeld) site.calm();
-      return jobs.size === 0 && load.open.size === 0 && site.isSetUp;
+      return jobs.size === 0 && load.open.size === 0 && site.isSetUp && !site.hasArmedFault;
     };
     if (await world.until(isCalm, FINISH_AFTER_FAULTS_MS_MAX)) return;
     const [request] = load.open;

@@ -64,6 +64,7 @@ export class VirtualCluster {
   #machineCount = 0;
   #addresses = 0;
   #isHeld = false;
+  #armedFaults = 0;
   readonly #faultEnds = new Set<() => void>();
   #observedMs = 0;
 
@@ -211,6 +212,18 @@ export class VirtualCluster {
     this.#faultEnds.add(end);
     await duration;
     if (this.#faultEnds.delete(end)) end();
+  }
+
+  /** Whether a fault still waits for the moment at which it stops a node. */
+  get hasArmedFault(): boolean {
+    return this.#armedFaults > 0;
+  }
+
+  /** Awaits the trigger of a fault that stops a node. The calm waits too, so that it restarts the node. */
+  async whileArmed(trigger: Promise<void>): Promise<void> {
+    this.#armedFaults++;
+    await trigger;
+    this.#armedFaults--;
   }
 
   /** Ends all faults of the network and the machines. Nodes that are down stay down. */
