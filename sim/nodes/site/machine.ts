@@ -329,6 +329,10 @@ export class Machine {
     if (event.kind === "backup_failed" && event.reason.includes("cannot keep the old state")) {
       if (this.#site.plan.storeMemory !== null) return;
     }
+    if (event.kind === "backup_failed" && event.reason.includes("has not responded")) {
+      // The report is true while the reads of all files hang, those of backups too.
+      if (this.drive.hungReads === "") return;
+    }
     if (event.kind === "backup_saved") this.backups.onSaved(event.file);
     if (event.kind === "backup_failed" && this.backups.maybeTakeReport(event.reason)) return;
     if (event.kind === "backup_failed" && this.#maySkip(event.reason)) {

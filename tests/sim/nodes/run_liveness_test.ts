@@ -12,3 +12,9 @@ Deno.test(
   heavy,
   async () => void await checkSeed("liveness", 960260),
 );
+
+Deno.test(
+  "a node whose reads all hang leads on, and reports that its backups fail",
+  heavy,
+  async () => void await checkSeed("liveness", 1354131),
+);

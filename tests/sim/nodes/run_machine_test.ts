@@ -10,9 +10,9 @@ Deno.test(
 );
 
 Deno.test(
-  "a node whose program has lost its state may refuse a request for a snapshot",
+  "a node that crashes just after the storm is started again for the final check",
   heavy,
-  async () => void await checkSeed("machine", 11600122),
+  async () => void await checkSeed("machine", 1353107),
 );
 
 Deno.test(
