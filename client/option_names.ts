@@ -5,7 +5,7 @@
 import { typeNameOf } from "@raftkv/core/api";
 
 /**
- * What the check requires of an option's value. A `selector` must be a string if it is present, since
+ * The requirement on an option's value. A `selector` must be a string if it is present, since
  * an undefined one would select more keys. A `flag` must be a boolean or undefined, since the client
  * would take anything else for false. With `true`, the code that uses the value checks it.
  */

@@ -67,8 +67,8 @@ const WRITE_RETRY_MS = 1_000;
 const READER_LOAD_MS_MAX = 30_000;
 
 /**
- * What a load of the node's own snapshot takes beyond this counts against the deadline of the next ones,
- * and quicker loads make up for it. Otherwise reads just within the deadline would starve the writers.
+ * The time that a load of the node's own snapshot may take. Any excess shortens the deadline of the next
+ * ones, and quicker loads restore it. Otherwise reads just within the deadline would starve the writers.
  * A load is at most 128 reads, which take a quarter of this time at 3 ms each.
  */
 const TOLERABLE_LOAD_MS = 250;
@@ -93,7 +93,7 @@ export class ViewBudget {
   /** The last vital view whose blocks were to be spilled, and the one that has replaced it after a failure. */
   #vital: RegisteredView | undefined;
   #vitalAfterFailure: RegisteredView | undefined;
-  /** By how much the loads of a vital view have exceeded `TOLERABLE_LOAD_MS`. */
+  /** By how much each view's loads have exceeded `TOLERABLE_LOAD_MS`. Only a vital view fails for it. */
   readonly #lateMs = new WeakMap<RegisteredView, number>();
   #isClosed = false;
 
