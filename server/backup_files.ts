@@ -6,17 +6,24 @@
  */
 
 import { systemDisk } from "./host/system_disk.ts";
+import { systemHost } from "./host/system_host.ts";
+import { DirectoryTarget, writeBackup } from "./backups/directory_target.ts";
 import {
   parseScheduledBackupNames,
   readHeader,
   type ScheduledBackup,
   withStoreStartTime,
-  writeBackup,
 } from "./backups/files.ts";
 import { storesOf } from "./backups/stores.ts";
 
 export { type StoreBackups, storesOf } from "./backups/stores.ts";
 export type { ScheduledBackup } from "./backups/files.ts";
+export {
+  beginNewStore,
+  markIn,
+  type NewStore,
+  type RestorableMachine,
+} from "./backups/new_store.ts";
 
 /**
  * Writes a backup file that only its owner can read. The file is renamed to `path` only once it is
@@ -42,7 +49,9 @@ export async function listScheduled(directory: string): Promise<ScheduledBackup[
   const names = await Array.fromAsync(Deno.readDir(directory), ({ name }) => name);
   const all = await Array.fromAsync(parseScheduledBackupNames(names, directory), async (backup) => {
     // A file that cannot be read is listed by its name.
-    const header = await readHeader(systemDisk, backup.path).catch(() => null);
+    const header = await readHeader(new DirectoryTarget(directory, systemHost), backup.path).catch(
+      () => null,
+    );
     return withStoreStartTime(backup, header?.point);
   });
   return storesOf(all).flatMap(({ backups }) => backups);

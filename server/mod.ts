@@ -23,6 +23,7 @@ export {
   type NodeConfig,
 } from "./config/config.ts";
 export { type ConfigSources, type Setting, variableOf } from "./config/config_sources.ts";
+export type { Bucket, BucketAddress, BucketObject, KeyedRequest } from "./host/bucket.ts";
 export {
   type Clock,
   type Disk,

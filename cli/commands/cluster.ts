@@ -62,7 +62,9 @@ async function cluster(
     env: (name) => context.env(name),
   }, readMemoryLimits().memoryBytes);
   checkDataNotLeftInProject(plan.dataDir, context);
-  const isNew = listNodeDirectories(plan.dataDir).length === 0;
+  // A restore begins a new cluster, whatever the directories hold.
+  const isNew = listNodeDirectories(plan.dataDir).length === 0 ||
+    context.env("RAFTKV_RESTORE") !== undefined;
   if (!isNew) {
     // Loaded when needed: a new cluster and the help start faster without the storage.
     const { dropNonMembersFromPlan } = await import("./cluster/existing_members.ts");

@@ -74,7 +74,7 @@ interface OtherStoreBackupsOnNode extends OtherBackupsJson {
   readonly directory: string;
 }
 
-function otherStoreFindings({ nodes, storeId }: ClusterStatusAnswer): readonly Finding[] {
+function otherStoreFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
   const all = nodes.flatMap(({ id: nodeId, host }): readonly OtherStoreBackupsOnNode[] => {
     if (host?.backups === undefined) return [];
     const { others, path: directory } = host.backups;
@@ -83,15 +83,12 @@ function otherStoreFindings({ nodes, storeId }: ClusterStatusAnswer): readonly F
   });
   return Array.from(
     Map.groupBy(all, ({ store }) => store).values(),
-    (found) => findingForOtherStore(found, { hasId: storeId !== undefined }),
+    findingForOtherStore,
   );
 }
 
-function findingForOtherStore(
-  found: readonly OtherStoreBackupsOnNode[],
-  { hasId }: { readonly hasId: boolean },
-): Finding {
-  const { store, kind, setBack, nodeId, file, revision, ageMs } = found
+function findingForOtherStore(found: readonly OtherStoreBackupsOnNode[]): Finding {
+  const { store, setBack, revision, ageMs } = found
     .reduce((latest, each) => each.revision > latest.revision ? each : latest);
   const holdersOf = (some: readonly OtherStoreBackupsOnNode[]) =>
     some.map((each) => each.nodeId).join(", ");
@@ -102,27 +99,20 @@ function findingForOtherStore(
       `raftkv snapshot remove ${directory} --store ${store} on ${holdersOf(there)}`,
   );
   const removal = `run ${commands.join(", and ")}.`;
-  if (kind === "lost") {
+  if (setBack) {
     return {
       kind: "backup",
       level: "critical",
-      problem: setBack
-        ? `The store was set back to an older state: the backups ${store} (${newest}) hold ` +
-          "writes that it no longer has."
-        : `The store began empty, but backups of the earlier store ${store} exist (${newest}).`,
+      problem: `The store was set back to an older state: the backups ${store} (${newest}) hold ` +
+        "writes that it no longer has.",
       remedy: "First save the running store with raftkv snapshot save FILE. " +
-        "If the data was lost, stop all nodes, move their data aside, and run " +
-        `raftkv snapshot restore ${file} for each, with --data, --id and --cluster; ` +
-        `the file is on ${nodeId}. If no data was lost, ${removal}`,
+        `If those writes are needed, restart all members with RAFTKV_RESTORE=${store}. ` +
+        `If not, ${removal}`,
     };
   }
-  const what = kind === "other" ? `of another store, ${store},` : "that name no store";
   return {
     ...BACKUP_WARNING_FIELDS,
-    problem: `Backups ${what} remain on ${holdersOf(found)} (${newest}).`,
-    remedy: kind === "uncertain" && !hasId
-      ? "No node deletes them. Wait until a leader has given the store an id, " +
-        "and then remove them."
-      : `No node deletes them. Once you do not need them, ${removal}`,
+    problem: `Backups of another store, ${store}, remain on ${holdersOf(found)} (${newest}).`,
+    remedy: `No node deletes them. Once you do not need them, ${removal}`,
   };
 }

@@ -24,9 +24,9 @@ export interface BackupsJson extends TypeOf<"Backups"> {
   }[];
 }
 
-/** The contents of one node's `--backup-dir`, as `GET /cluster/status` reports them. */
+/** The contents of one node's `--backup-dir` or bucket, as `GET /cluster/status` reports them. */
 export interface BackupDirectoryJson extends TypeOf<"BackupDirectory"> {
-  /** The absolute path of the backup directory on the node's machine. */
+  /** The absolute path of the directory on the node's machine, or the URL of the bucket. */
   readonly path: string;
   /** The number of backups of the running store in the directory. */
   readonly count: number;
@@ -46,6 +46,12 @@ export interface BackupDirectoryJson extends TypeOf<"BackupDirectory"> {
     /** The path of the latest corrupt backup. */
     readonly file: string;
   };
+  /** For how many milliseconds the target has lacked a write. Only the leader reports it. */
+  readonly behindMs?: number;
+  /** Why the last attempt to read or write the target failed; absent if it did not. */
+  readonly failure?: string;
+  /** True if the node has no key for the newest object. It then writes and deletes nothing. */
+  readonly lacksKey?: boolean;
 }
 
 /**
@@ -55,8 +61,8 @@ export interface BackupDirectoryJson extends TypeOf<"BackupDirectory"> {
 export interface OtherBackupsJson extends TypeOf<"OtherBackups"> {
   /** The store that these backups were taken of, as `raftkv snapshot list` names it. */
   readonly store: string;
-  /** `lost`: data the running store has lost. `uncertain`: possibly its own. Otherwise `other`. */
-  readonly kind: "other" | "lost" | "uncertain";
+  /** `lost`: writes that the running store has lost. Otherwise `other`. */
+  readonly kind: "other" | "lost";
   /** True if the running store was rolled back, and lacks writes that these backups hold. */
   readonly setBack?: boolean;
   /** The number of backups of that store in the directory. */

@@ -27,7 +27,7 @@
  * |             | - has no quorum, and was replaced (1)                  | it switches stores     |
  * | `health`    | two stores, or two leaders that each confirm a quorum  | a critical finding     |
  * | scheduled   | a backup of this store and this history                | it may be rotated out  |
- * | backups     | a backup of another history, or of a lost store        | it is kept; critical   |
+ * | backups     | a backup of another history of this store              | it is kept; critical   |
  * |             | any other backup                                       | it is kept; a warning  |
  * | a restore   | backups of several stores                              | the operator chooses   |
  *
@@ -70,9 +70,7 @@ export {
 } from "./member_list.ts";
 export {
   carriesStoreId,
-  classifyWhetherStoreWasLost,
   compareStoreHistoryWithBackup,
-  hasStoreStartedOverAfter,
   provesStoreWithoutIdLost,
-  type RunningStore,
 } from "./backups.ts";
+export { type CommitWithTermHistory, compareHistories } from "./history.ts";

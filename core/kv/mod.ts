@@ -225,4 +225,4 @@ export {
   type PagedRangeResult,
 } from "./etcd/paged_range.ts";
 export { decodeCallerAndCommand } from "./apply/execute.ts";
-export { leapOfRestore, REVISION_LEAP } from "./apply/restored_revision.ts";
+export { idAfterRestore, leapOfRestore, REVISION_LEAP } from "./apply/restored_revision.ts";

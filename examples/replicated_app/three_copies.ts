@@ -32,10 +32,11 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) {
 }
 
 // The first copy creates the store. Once another has joined, and so has a log, the first joins too. It
-// then cannot create a second store if it loses its directory.
-const hasGrown = [directoryOf(1), directoryOf(2)].some((path) =>
-  existsSync(path) && readdirSync(path).some((name) => name.startsWith("wal-"))
-);
+// then cannot create a second store if it loses its directory. A restore needs all copies at once.
+const hasGrown = env.get("RAFTKV_RESTORE") !== undefined ||
+  [directoryOf(1), directoryOf(2)].some((path) =>
+    existsSync(path) && readdirSync(path).some((name) => name.startsWith("wal-"))
+  );
 const isFirstUp = start(0, hasGrown ? join : "");
 if ((hasGrown || await isFirstUp) && !isStopping) {
   start(1, join);

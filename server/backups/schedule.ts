@@ -1,359 +1,375 @@
-// Writes backups on a schedule, and deletes the oldest when they are too many or space is short.
+// Keeps one target of a node: writes backups on a schedule, lets the leader's log follow them, and
+// deletes the oldest of both when they are too many or space is short.
 //
-// Time is divided into intervals, and a node writes a backup if its directory has none of the
-// current one. Each member has its own time slot, so those that share a directory write one backup
-// in all. A node that restarts continues the schedule from the names of the files.
+// Time is divided into intervals, and a node writes a backup if the target has none of the current one.
+// Each member has its own time slot, the leader first, so those that share a target write one backup in
+// all. A node that restarts continues the schedule from the names of the files.
 
 import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
-import {
-  haveDifferentClusterIds,
-  isIndexOfRestoredStore,
-  type RunningStore,
-} from "@raftkv/core/identity";
 import type { BackupState, NodeId } from "@raftkv/core/raft";
 import type { ContentStatus } from "@raftkv/core/replica";
-import { isOutOfSpace, NoSpaceError } from "@raftkv/storage";
+import { isOutOfSpace, Mutex, NoSpaceError } from "@raftkv/storage";
 import type { BackupConfig } from "../config/backup_settings.ts";
-import type { Host, Timer } from "../host/host.ts";
+import type { Timer } from "../host/host.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { AdminService, ServingNode, StoreView } from "../service/services.ts";
-import { type BackedUpStateMachine, BackupDirectory } from "./directory.ts";
-import { byRevision, type ScheduledBackup } from "./files.ts";
+import { type BackedUpStateMachine, BackupSet } from "./backup_set.ts";
+import type { DataDirectorySpaceNeeds } from "./disk_space.ts";
+import { type ChainPoint, chainPointOf, type LogPiece, parsePieceNames } from "./log_chain.ts";
+import { LogFollower, type LogSource } from "./log_follower.ts";
 import { summarizeOtherStoresBackups } from "./other_stores.ts";
-import { type DataDirectorySpaceNeeds, spareBytesBesideData } from "./disk_space.ts";
-import { storesOf } from "./stores.ts";
+import { Retention } from "./retention.ts";
+import { StoredLog } from "./stored_log.ts";
+import { BackupKeyError, type BackupTarget, describeTargetFailure, pathIn } from "./target.ts";
 
-interface ScheduledBackupsOptions extends BackupConfig {
-  readonly service: Pick<ServingNode, "nodeId" | "clusterId" | "members">;
+/** The node whose backups a target keeps. */
+export interface BackedUpNode extends Pick<BackupConfig, "intervalMs" | "keep">, LogSource {
+  readonly service: Pick<ServingNode, "nodeId" | "members">;
   readonly admin: Pick<AdminService, "capture">;
-  readonly machine: BackedUpStateMachine;
+  /** Captures the node's own state without asking a majority; null while it installs a snapshot. */
+  readonly captureOwn: () => StoreView | null;
+  readonly machine: BackedUpStateMachine & LogSource["machine"];
   readonly contents: ContentStatus;
-  /**
-   * Returns an estimate of the disk space that a backup needs. It is called after the state has
-   * been captured.
-   */
+  /** Returns the size of the store, which no backup of it exceeds. */
   readonly sizeBytesMax: () => number;
   /** Returns the needs of the data directory; null if the node has none. */
   readonly dataNeeds: () => DataDirectorySpaceNeeds | null;
-  readonly host: Host;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
-/** Runs the backup schedule of one node: writes a backup in each interval, and deletes old ones. */
+interface ScheduledBackupsOptions extends BackedUpNode {
+  readonly target: BackupTarget;
+  /** Ends the schedule, and aborts what is in progress. */
+  readonly signal: AbortSignal;
+}
+
+/** Runs the backups of one node in one target. */
 export class ScheduledBackups {
+  readonly follower: LogFollower;
   readonly #options: ScheduledBackupsOptions;
-  readonly #directory: BackupDirectory;
-  readonly #stopped = new AbortController();
-  readonly #startedMs: number;
-  /**
-   * The delay between the time slots of two members within an interval, and before a failed attempt
-   * is retried.
-   */
+  readonly #backups: BackupSet;
+  readonly #log: StoredLog;
+  readonly #retention: Retention;
+  /** Held by whatever uses `#backups`. The upload of a piece does not wait for it. */
+  readonly #mutex = new Mutex();
+  /** The delay between the slots of two members, and before a failed attempt is retried. */
   readonly #slotMs: number;
-  /**
-   * Whether the store was restored or recovered, and when it began. Null until the node has caught
-   * up with a majority, since before that it may not know its store's id.
-   */
-  #origin: Pick<RunningStore, "isRestored" | "sinceMs"> | null = null;
-  #failure: string | null = null;
-  /**
-   * Whether backups were deleted for lack of space, and the directory has had fewer than `keep`
-   * since.
-   */
-  #hasDeletedForSpace = false;
-  /** The monotonic time at which the disk last responded. */
+  /** The date since which a backup may be due: that of the start, or when the store was last unchanged. */
+  #sinceMs: number;
+  #unchangedAtMs = -Infinity;
+  /** Whether the node has caught up with a majority, and so can tell its own backups from others. */
+  #isConfirmed = false;
+  /** The monotonic time of the last listing of the log, and the key and the backups at that time. */
+  #reviewed = { atMs: -Infinity, keyId: "", paths: "" };
+  /** The pieces with writes that the store has lost. */
+  #lostPieces: readonly LogPiece[] = [];
+  readonly #failures: Record<"schedule" | "log", { reason: string; lacksKey: boolean } | null> = {
+    schedule: null,
+    log: null,
+  };
+  /** The monotonic time at which the target last responded. */
   #progressMs = 0;
   #timer: Timer | undefined;
-  #running: Promise<void> = Promise.resolve();
 
   constructor(options: ScheduledBackupsOptions) {
-    const { clock } = options.host;
+    const { target, signal, host: { clock } } = options;
     this.#options = options;
-    this.#startedMs = clock.dateMs();
+    this.#sinceMs = clock.dateMs();
     this.#slotMs = Math.min(options.intervalMs / MEMBER_SLOTS_PER_INTERVAL, MEMBER_STAGGER_MS_MAX);
-    this.#directory = new BackupDirectory({
+    this.#backups = new BackupSet({
       ...options,
-      signal: this.#stopped.signal,
       onProgress: () => this.#progressMs = clock.nowMs(),
       onDamaged: ({ message: reason }) => options.onEvent({ kind: "backup_failed", reason }),
     });
+    this.#log = new StoredLog(target, () => this.#progressMs = clock.nowMs());
+    this.#retention = new Retention({ ...options, backups: this.#backups, log: this.#log });
+    this.follower = new LogFollower(options, {
+      findEnd: () => this.#mutex.runExclusive(() => this.#listAll()),
+      saveBackup: () => this.#mutex.runExclusive(() => this.#saveOwnState()),
+      putPiece: (name, bytes) => this.#putPiece(name, bytes),
+      onAttempt: (failure) => this.#record("log", failure),
+    }, signal);
+    signal.addEventListener("abort", () => this.#timer?.cancel());
   }
 
-  /** The newest backup, and the last failure. */
+  /** The newest backup, and the last failure. A backup does not age while the store is unchanged. */
   get state(): BackupState {
     const { intervalMs, host: { clock } } = this.#options;
-    const newest = this.#validBackups.at(-1);
-    const last = newest === undefined
-      ? null
-      : { ageMs: Math.max(0, clock.dateMs() - newest.takenAtMs), revision: newest.revision };
-    return { intervalMs, last, failure: this.#failure };
+    const newest = this.#backups.intact.at(-1);
+    const last = newest === undefined ? null : {
+      ageMs: Math.max(0, clock.dateMs() - Math.max(newest.takenAtMs, this.#unchangedAtMs)),
+      revision: newest.revision,
+    };
+    return { intervalMs, last, failure: this.#failure?.reason ?? null };
   }
 
-  /**
-   * A summary of the backup directory for status reports; null until the node can tell its own
-   * backups from others.
-   */
-  get directory(): BackupDirectoryJson | null {
-    if (this.#origin === null) return null;
-    const { service: { clusterId }, machine, directory, keep, host: { clock } } = this.#options;
-    const { own } = this.#directory;
-    const { storeId, revision } = machine;
-    const running = { ...this.#origin, clusterId, storeId, revision, backups: own };
-    // While the store has no id, such backups were written by members that share the directory.
-    const isOfPeer = (backup: ScheduledBackup) =>
-      storeId === null && backup.storeId === null && !haveDifferentClusterIds(backup, running) &&
-      backup.takenAtMs >= this.#startedMs;
-    const others = this.#directory.others.filter((backup) => !isOfPeer(backup));
-    const damaged = own.filter((backup) => this.#directory.isDamaged(backup));
-    const latestDamaged = damaged.at(-1);
+  /** A summary of the target for status reports; null until there is something to report. */
+  get summary(): BackupDirectoryJson | null {
+    const { target: { isRemote, location }, machine, keep, host: { clock } } = this.#options;
+    const [failure, { behindMs }] = [this.#failure, this.follower];
+    if (!this.#isConfirmed && failure === null && behindMs === null) return null;
+    // An operator's shell may be in another working directory.
+    const absolute = (path: string) => isRemote ? path : resolve(path);
+    const { own, others } = this.#backups;
+    const damaged = own.filter((backup) => this.#backups.isDamaged(backup));
     return {
-      // An operator's shell may be in another working directory.
-      path: resolve(directory),
+      path: absolute(location),
       count: own.length,
       keep,
-      shortOfRoom: this.#hasDeletedForSpace,
-      others: summarizeOtherStoresBackups(others, {
-        running,
-        directory: this.#directory,
+      shortOfRoom: this.#retention.hasDeletedForSpace,
+      others: summarizeOtherStoresBackups(this.#isConfirmed ? others : [], {
+        lostPieces: this.#lostPieces,
+        storeId: machine.storeId,
         dateMs: clock.dateMs(),
-      }),
-      ...latestDamaged && { damaged: { count: damaged.length, file: resolve(latestDamaged.path) } },
+      }).map((other) => ({ ...other, file: absolute(other.file) })),
+      ...damaged.length > 0 &&
+        { damaged: { count: damaged.length, file: absolute(damaged.at(-1)!.path) } },
+      ...behindMs !== null && { behindMs },
+      ...failure !== null && { failure: failure.reason },
+      ...failure?.lacksKey && { lacksKey: true },
     };
   }
 
-  /**
-   * Starts the schedule: calls {@linkcode ScheduledBackups.maybeSave} after `delayMs`, and then
-   * periodically.
-   */
-  start(delayMs = 0): void {
-    this.#timer = this.#options.host.clock.setTimer(delayMs, () => {
-      this.#running = this.maybeSave().then(() => {
-        if (this.#stopped.signal.aborted) return;
-        this.#timer?.cancel();
-        this.start(
-          this.#failure === null ? Math.min(this.#slotMs, CHECK_INTERVAL_MS_MAX) : this.#slotMs,
-        );
-      });
-      this.#reportHangAfter(DISK_HANG_TIMEOUT_MS);
-    });
+  get #failure() {
+    return this.#failures.log ?? this.#failures.schedule;
   }
 
-  /**
-   * Ends the schedule, and aborts a backup in progress. It waits at most `SHUTDOWN_WAIT_MS_MAX` for a hung
-   * disk.
-   */
-  async stop(): Promise<void> {
-    this.#stopped.abort();
-    this.#timer?.cancel();
-    const late = Promise.withResolvers<void>();
-    const timer = this.#options.host.clock.setTimer(SHUTDOWN_WAIT_MS_MAX, late.resolve);
-    await Promise.race([this.#running, late.promise]);
-    timer.cancel();
+  /** Resolves once no backup is being written or deleted. */
+  get settled(): Promise<void> {
+    return this.#mutex.runExclusive(async () => {});
+  }
+
+  /** Starts the schedule: calls `maybeSave` after `delayMs`, and then periodically. */
+  start(delayMs = 0): void {
+    const { host: { clock }, signal, target } = this.#options;
+    this.#timer = clock.setTimer(delayMs, () => {
+      void this.maybeSave().then(() => {
+        if (signal.aborted) return;
+        this.#timer?.cancel();
+        const isFailing = this.#failures.schedule !== null;
+        this.start(isFailing ? this.#slotMs : Math.min(this.#slotMs, CHECK_INTERVAL_MS_MAX));
+      });
+      // Each request to a bucket has a time limit of its own.
+      if (!target.isRemote) this.#reportHangAfter(DISK_HANG_TIMEOUT_MS);
+    });
   }
 
   /**
    * Saves a backup if one is due, and returns whether it did and nothing failed. It does not throw:
    * a failure is recorded in `state`, unless the node lacks a quorum or is stopping.
    */
-  async maybeSave(): Promise<boolean> {
-    try {
-      await this.#refreshDirectory();
-      const isSaved = this.#isDue && await this.#save();
-      if (isSaved || this.#hasCurrent) {
-        await this.#prune();
-        this.#failure = null;
-      }
-      return isSaved;
-    } catch (error) {
+  maybeSave(): Promise<boolean> {
+    return this.#mutex.runExclusive(() => this.#check()).catch((error) => {
       // Without a quorum no backup is possible. That is not reported here, since other alarms cover
       // it and the age of the last backup grows.
       const lacksQuorum = error instanceof ApiError && error.code !== "internal";
-      if (this.#stopped.signal.aborted || lacksQuorum) return false;
-      this.#fail(describeBackupFailure(error));
+      if (!this.#options.signal.aborted && !lacksQuorum) this.#record("schedule", { error });
       return false;
-    }
+    });
   }
 
-  /**
-   * Refreshes what is known about the directory: which backups it has, whether the store continues
-   * their history, and which is the newest intact one of each store.
-   */
-  async #refreshDirectory(): Promise<void> {
-    await this.#directory.list();
+  async #check(): Promise<boolean> {
+    const { target, machine, host: { clock } } = this.#options;
+    // A backup without the id of its store could never be attributed to that store.
+    if (machine.storeId === null) return false;
+    if (this.#isUnchanged) this.#sinceMs = this.#unchangedAtMs = clock.dateMs();
+    const mayRest = target.isRemote && this.#isConfirmed && this.#failures.schedule === null &&
+      !this.#backups.needsComparison && !this.#isReviewDue && !this.#isDue;
+    if (!mayRest) await this.#refresh();
+    const isSaved = this.#isDue && await this.#saveIfStillDue();
+    await this.#retention.apply({ rotates: this.#hasCurrent });
+    if (this.#hasCurrent) this.#record("schedule", null);
+    return isSaved;
+  }
+
+  /** Lists the target, and finds out whether the store continues the history of what is there. */
+  async #refresh(): Promise<void> {
+    const { isRemote } = this.#options.target;
+    await this.#backups.list();
+    await this.#backups.verifyLatest();
+    if (isRemote || this.#isReviewDue) await this.#listLog();
     try {
-      if (this.#origin === null || this.#directory.needsComparison) {
+      const hasNewPieces = this.#log.foreign.length !== this.#lostPieces.length;
+      if (!this.#isConfirmed || this.#backups.needsComparison || hasNewPieces) {
         (await this.#capture()).slices.view?.[Symbol.dispose]();
       }
     } finally {
       // The log may have grown into the space of the backups, with or without a quorum.
-      if (this.#directory.own.length > 1) await this.#freeSpaceFor(0);
+      if (this.#backups.own.length > 0) await this.#retention.freeSpaceFor(0);
     }
-    await this.#directory.updateMarks();
-    await this.#directory.verifyLatest(this.#validBackups);
-    for (const { backups } of storesOf(this.#directory.others)) {
-      await this.#directory.verifyLatest(backups);
-    }
+    await this.#backups.updateMarks();
+  }
+
+  get #isReviewDue(): boolean {
+    const { target, host: { clock } } = this.#options;
+    const { atMs, keyId, paths } = this.#reviewed;
+    return clock.nowMs() - atMs >= REVIEW_INTERVAL_MS || keyId !== target.keyId ||
+      paths !== this.#backups.intact.map(({ path }) => path).join();
+  }
+
+  async #listAll(): Promise<ChainPoint | null> {
+    await this.#backups.list();
+    return await this.#listLog();
   }
 
   /**
-   * The backups that count when deciding whether a new one is due. While the store has no id,
-   * backups of the same cluster that are not ahead of it are assumed to be its own.
+   * Lists the log, and returns the newest state that a restore reaches; null if the log needs a new
+   * backup. If that is less than the node has uploaded, it uploads the rest again.
+   *
+   * @throws {BackupKeyError} if the node cannot open the newest backup or the newest piece
    */
-  get #validBackups(): readonly ScheduledBackup[] {
-    const { service: { clusterId }, machine } = this.#options;
-    const { own, others } = this.#directory;
-    const trusted = machine.storeId !== null
-      ? []
-      : others.filter((backup) =>
-        !haveDifferentClusterIds(backup, { clusterId }) && backup.revision <= machine.revision
-      );
-    return [...trusted, ...own].filter((backup) => !this.#directory.isDamaged(backup))
-      .sort(byRevision);
+  async #listLog(): Promise<ChainPoint | null> {
+    const { machine, target, host: { clock } } = this.#options;
+    const uploaded = this.follower.end;
+    const newest = (await this.#log.list(machine.storeId!)).at(-1);
+    const locked = this.#backups.locked ?? (newest?.key === "unknown" ? newest : undefined);
+    if (locked !== undefined) {
+      this.follower.forget();
+      throw new BackupKeyError(locked.path);
+    }
+    await this.#backups.verifyLatest();
+    await this.#retention.measure();
+    this.#updateLog();
+    const paths = this.#backups.intact.map(({ path }) => path).join();
+    this.#reviewed = { atMs: clock.nowMs(), keyId: target.keyId, paths };
+    // A new key begins with a backup, so that the earlier one can be dropped some day.
+    const end = this.#backups.points.at(-1)?.key === "earlier" ? null : this.#log.end;
+    if ((end?.index ?? 0) < (uploaded?.index ?? 0)) this.follower.forget();
+    return end;
   }
 
-  /** Whether the directory has a backup of the current interval. */
+  #updateLog(): void {
+    const { replica, machine: { revision } } = this.#options;
+    const point = replica.capture(() => [])?.point;
+    if (point === undefined) throw new ApiError("no_leader", "The node is installing a snapshot.");
+    this.#log.update(chainPointOf(point, { revision, timeMs: 0 }), this.#backups.points);
+  }
+
+  /** Whether a bucket has a backup of the present revision, and so needs no further one. */
+  get #isUnchanged(): boolean {
+    const { target, machine } = this.#options;
+    return target.isRemote && this.#backups.intact.at(-1)?.revision === machine.revision;
+  }
+
+  /** Whether the target has a backup of the current interval, or needs none. */
   get #hasCurrent(): boolean {
     const { intervalMs, host: { clock } } = this.#options;
     const current = Math.floor(clock.dateMs() / intervalMs);
-    return this.#validBackups.some(({ takenAtMs }) =>
-      Math.floor(takenAtMs / intervalMs) === current
-    );
+    return this.#isUnchanged ||
+      this.#backups.intact.some(({ takenAtMs }) => Math.floor(takenAtMs / intervalMs) === current);
   }
 
   get #isDue(): boolean {
-    const { service, machine, intervalMs, host: { clock } } = this.#options;
-    const runningMs = Math.abs(clock.dateMs() - this.#startedMs);
-    // A new store gets its id once all members have connected. Wait for that, because a backup
-    // without the id can never be attributed to the store with certainty.
-    if (machine.storeId === null && runningMs < Math.min(intervalMs, STORE_ID_WAIT_MS_MAX)) {
-      return false;
-    }
-    const slot = service.members().findIndex(({ id }) => id === service.nodeId) %
-      MEMBER_SLOTS_PER_INTERVAL;
-    const waitedMs = Math.min(clock.dateMs() % intervalMs, runningMs);
-    return slot >= 0 && waitedMs >= slot * this.#slotMs && !this.#hasCurrent;
+    const { service, replica, intervalMs, host: { clock } } = this.#options;
+    const members = service.members();
+    const place = members.findIndex(({ id }) => id === service.nodeId);
+    const isFirst = replica.role === "leader" || members.length === 1;
+    if (isFirst && this.#retention.isLogTooLong) return true;
+    const slot = isFirst ? 0 : 1 + place % (MEMBER_SLOTS_PER_INTERVAL - 1);
+    const waitedMs = Math.min(
+      clock.dateMs() % intervalMs,
+      Math.abs(clock.dateMs() - this.#sinceMs),
+    );
+    return place >= 0 && waitedMs >= slot * this.#slotMs && !this.#hasCurrent;
   }
 
-  /** Returns the state after a linearizable read, and compares the listed backups with it. */
+  /** Returns the state after a linearizable read, and compares the listed files with it. */
   async #capture(): Promise<StoreView> {
     const view = await this.#options.admin.capture({ timeoutMs: STATE_CAPTURE_TIMEOUT_MS });
-    const { last, history } = view.point;
-    this.#origin = { isRestored: isIndexOfRestoredStore(last.index), sinceMs: history?.sinceMs };
-    this.#directory.compareWith(view);
+    this.#isConfirmed = true;
+    this.#backups.compareWith(view);
+    this.#log.update(chainPointOf(view.point, { ...view, timeMs: 0 }), this.#backups.points);
+    this.#lostPieces = this.#log.foreign;
     return view;
   }
 
-  async #save(): Promise<boolean> {
-    const { service, sizeBytesMax, host, onEvent } = this.#options;
-    const { point, revision, storeId, slices } = await this.#capture();
-    using _ = slices.view;
+  async #saveIfStillDue(): Promise<boolean> {
+    const view = await this.#capture();
+    using _ = view.slices.view;
     // The node has caught up now, so it may recognize an existing backup as that of this interval.
-    if (this.#hasCurrent) return false;
-    const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
+    if (!this.#isDue) return false;
+    await this.#save(view);
+    return true;
+  }
+
+  /** Saves the state that the node has applied, which it can do even while it stops. */
+  async #saveOwnState(): Promise<ChainPoint | null> {
+    // The schedule may have written one while this call waited for it.
+    const end = await this.#listAll();
+    if (end !== null && end.index > (this.follower.end?.index ?? 0)) return end;
+    const view = this.#options.captureOwn();
+    if (view === null) return null;
+    using _ = view.slices.view;
+    return await this.#save(view);
+  }
+
+  async #save({ point, revision, storeId, slices }: StoreView): Promise<ChainPoint | null> {
+    const { service, clusterId, sizeBytesMax, target, host, onEvent } = this.#options;
+    const identity = { clusterId, nodeId: service.nodeId as NodeId };
     const header = { identity, takenAtMs: host.clock.dateMs(), revision, point };
     const sizeBytes = sizeBytesMax();
-    const draft = await this.#directory.newDraft();
-    if (!await this.#freeSpaceFor(sizeBytes)) throw new Error(NO_SPACE_MESSAGE);
+    await target.prepare(storeId!);
+    await this.#retention.prepareForBackup(sizeBytes);
     try {
-      const file = await this.#directory.write(header, { storeId, slices, draft });
+      const file = await this.#backups.write(header, { storeId: storeId!, slices });
       onEvent({ kind: "backup_saved", file, revision });
-      return true;
     } catch (error) {
       // A view can end for the lack of space on another volume. Its reason becomes a part of sentences.
       if (slices.view?.failure) throw new Error(slices.view.failure.message.replace(/\.$/, ""));
-      // The free space was unknown or has shrunk. Delete the oldest backup, so that the next
-      // attempt has its space.
-      if (error instanceof NoSpaceError || isOutOfSpace(error)) await this.#removeOldestForSpace();
+      // The free space was unknown or has shrunk, so the next attempt needs more.
+      if (error instanceof NoSpaceError || isOutOfSpace(error)) {
+        await this.#retention.removeOldest();
+      }
       throw error;
     }
+    return await this.#listLog();
   }
 
-  /**
-   * Deletes the oldest backups until the data directory has the space it needs, and `sizeBytes`
-   * more are free. Returns whether that succeeded. If it cannot succeed, deletes only what the data
-   * directory needs.
-   */
-  async #freeSpaceFor(sizeBytes: number): Promise<boolean> {
-    const { directory, host: { disk }, dataNeeds, keep } = this.#options;
-    let spareBytes = await spareBytesBesideData(directory, { disk, data: dataNeeds() });
-    if (spareBytes >= sizeBytes) return true;
-    const sizes = new Map<ScheduledBackup, number>();
-    for (const backup of await this.#directory.deletable("space")) {
-      sizes.set(backup, await this.#directory.sizeBytesOf(backup));
+  async #putPiece(name: string, bytes: Uint8Array): Promise<ChainPoint> {
+    const { target } = this.#options;
+    if (await this.#retention.spareBytes() < bytes.length) {
+      await this.#mutex.runExclusive(() => this.#retention.requireSpaceFor(bytes.length));
     }
-    const fits = sizes.values().reduce((sum, size) => sum + size, spareBytes) >= sizeBytes;
-    for (const [backup, freedBytes] of sizes) {
-      if (spareBytes >= (fits ? sizeBytes : 0)) break;
-      await this.#directory.remove(backup);
-      spareBytes += freedBytes;
-      this.#hasDeletedForSpace = this.#directory.own.length < keep;
-    }
-    return fits;
-  }
-
-  async #removeOldestForSpace(): Promise<void> {
-    const [oldest] = await this.#directory.deletable("space");
-    if (oldest === undefined) return;
-    await this.#directory.remove(oldest);
-    this.#hasDeletedForSpace = true;
-  }
-
-  async #prune(): Promise<void> {
-    // A new file has appeared while the node wrote its own. Delete nothing until the next check has
-    // compared it with the store.
-    if (this.#directory.needsComparison) return;
-    const excess = this.#directory.rotated.length - this.#options.keep;
-    if (excess >= 0) this.#hasDeletedForSpace = false;
-    if (excess <= 0) return;
-    const deletable = await this.#directory.deletable("rotation");
-    for (const backup of deletable.slice(0, excess)) await this.#directory.remove(backup);
+    await target.put(pathIn(target.location, `log/${name}`), [bytes]);
+    const [piece] = parsePieceNames([{ name }], target.location);
+    this.#log.add(piece!);
+    return piece!;
   }
 
   #reportHangAfter(delayMs: number): void {
     const { clock } = this.#options.host;
     this.#timer = clock.setTimer(delayMs, () => {
       const leftMs = this.#progressMs + DISK_HANG_TIMEOUT_MS - clock.nowMs();
-      if (leftMs > 0) this.#reportHangAfter(leftMs);
-      else this.#fail(`The disk has not responded for ${DISK_HANG_TIMEOUT_MS / 1_000} s`);
+      if (leftMs > 0) return this.#reportHangAfter(leftMs);
+      const error = `The disk has not responded for ${DISK_HANG_TIMEOUT_MS / 1_000} s`;
+      this.#record("schedule", { error });
     });
   }
 
-  #fail(cause: string): void {
-    const reason = `${cause}, in "${this.#options.directory}"`;
-    if (reason !== this.#failure) this.#options.onEvent({ kind: "backup_failed", reason });
-    this.#failure = reason;
+  /** Records the outcome of an attempt, and reports a failure unless that is known. */
+  #record(work: "schedule" | "log", failure: { readonly error: unknown } | null): void {
+    if (failure === null) return void (this.#failures[work] = null);
+    const reason = `${describeTargetFailure(failure.error)}, in "${this.#options.target.location}"`;
+    const isKnown = Object.values(this.#failures).some((known) => known?.reason === reason);
+    this.#failures[work] = { reason, lacksKey: failure.error instanceof BackupKeyError };
+    if (!isKnown) this.#options.onEvent({ kind: "backup_failed", reason });
   }
 }
-
-function describeBackupFailure(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  // On Windows, only the name of the error shows this cause.
-  if (error.name === "NotADirectory" || "code" in error && error.code === "ENOTDIR") {
-    return "Not a directory: --backup-dir names a file, or a path below one";
-  }
-  // Drop the system call and the path that Deno appends, since the path differs for each attempt.
-  return error.message.split(/: \w+ '/)[0]!;
-}
-
-const NO_SPACE_MESSAGE =
-  "Skipped: A backup would fill the disk, or take the space that the log needs";
 
 /**
  * The number of time slots per backup interval. Each member uses one, so that members that share a
- * directory do not all write a backup.
+ * target do not all write a backup.
  */
 const MEMBER_SLOTS_PER_INTERVAL = 10;
 const MEMBER_STAGGER_MS_MAX = 60_000;
-/**
- * The longest time between two checks of the backup directory, unless the last attempt has failed.
- */
+/** The longest time between two checks of the schedule, unless the last attempt has failed. */
 const CHECK_INTERVAL_MS_MAX = 5_000;
+/** The longest time between two listings of the log, and so of an idle bucket. */
+const REVIEW_INTERVAL_MS = 3_600_000;
 const STATE_CAPTURE_TIMEOUT_MS = 10_000;
-const STORE_ID_WAIT_MS_MAX = 60_000;
 /**
  * A backup counts as failed if the disk has not responded for this long. It is more than twice
  * `STATE_CAPTURE_TIMEOUT_MS`, since an attempt may wait for two linearizable reads.
  */
 const DISK_HANG_TIMEOUT_MS = 30_000;
-const SHUTDOWN_WAIT_MS_MAX = 5_000;

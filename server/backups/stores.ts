@@ -1,7 +1,7 @@
-// Groups the scheduled backups of a directory by store. A directory holds backups of several stores
-// after a restore, a recovery, or the loss of all data directories.
+// Groups the scheduled backups of a target by store. A target holds backups of several stores after a
+// restore or a recovery.
 
-import { hasStoreStartedOverAfter, provesStoreWithoutIdLost } from "@raftkv/core/identity";
+import { provesStoreWithoutIdLost } from "@raftkv/core/identity";
 import type { ScheduledBackup } from "./files.ts";
 
 /**
@@ -48,15 +48,14 @@ function storeNamesByBackup(backups: readonly ScheduledBackup[]): Map<ScheduledB
 }
 
 /**
- * Groups backups by store. Stores that seem to have started empty in place of an earlier one come
- * first; otherwise the order is by latest revision. The order does not prove which store to
- * restore.
+ * Groups backups by store, in the order of their latest revisions. The order does not prove which store
+ * to restore.
  *
  * @param backups The backups of each store must be ordered by revision.
  */
 export function storesOf(backups: readonly ScheduledBackup[]): StoreBackups[] {
   const names = storeNamesByBackup(backups);
-  const stores = Array.from(
+  return Array.from(
     Map.groupBy(backups, (backup) => names.get(backup)!),
     ([name, backups]) => ({
       name,
@@ -66,8 +65,4 @@ export function storesOf(backups: readonly ScheduledBackup[]): StoreBackups[] {
       endMs: backups.reduce((most, { takenAtMs }) => Math.max(most, takenAtMs), -Infinity),
     }),
   ).sort((a, b) => a.latest.revision - b.latest.revision || a.endMs - b.endMs);
-  const beganAnew = stores.filter((store) =>
-    stores.some((other) => hasStoreStartedOverAfter(store, other))
-  );
-  return [...beganAnew, ...stores.filter((store) => !beganAnew.includes(store))];
 }

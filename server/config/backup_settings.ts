@@ -1,6 +1,7 @@
 // The settings of scheduled backups.
 
 import { resolve, sep } from "node:path";
+import { type BucketConfig, readBucketConfig } from "./bucket_settings.ts";
 import {
   ConfigError,
   directoryPathSetting,
@@ -11,8 +12,10 @@ import {
 
 /** The schedule of a node's backups. */
 export interface BackupConfig {
-  /** The directory to which the node writes its backups. */
-  readonly directory: string;
+  /** The directory to which the node writes its backups; null if it has only a bucket. */
+  readonly directory: string | null;
+  /** The bucket to which the node writes its backups, if it has one. */
+  readonly bucket?: BucketConfig;
   /** The time between two backups. */
   readonly intervalMs: number;
   /** The number of backups to keep. */
@@ -22,7 +25,7 @@ export interface BackupConfig {
 /**
  * Reads the schedule; null if the node writes no backups.
  *
- * @throws {ConfigError} if the directory is within the data directory
+ * @throws {ConfigError} if the directory is within the data directory, or a bucket lacks a setting
  */
 export function readBackupConfig(
   reader: SettingReader,
@@ -31,14 +34,15 @@ export function readBackupConfig(
   const directory = reader.read(BACKUP_SETTINGS.backupDir);
   const intervalMs = reader.read(BACKUP_SETTINGS.backupIntervalMs) ?? INTERVAL_MS_DEFAULT;
   const keep = reader.read(BACKUP_SETTINGS.backupKeep) ?? KEEP_DEFAULT;
-  if (directory === null) return null;
-  if ((resolve(directory) + sep).startsWith(resolve(dataDirectory) + sep)) {
+  const bucket = readBucketConfig(reader);
+  if (directory === null && bucket === null) return null;
+  if (directory !== null && (resolve(directory) + sep).startsWith(resolve(dataDirectory) + sep)) {
     throw new ConfigError(
       reader.sourceOf(BACKUP_SETTINGS.backupDir),
       `Backups would be lost with the data: Choose a directory outside "${dataDirectory}"`,
     );
   }
-  return { directory, intervalMs, keep };
+  return { directory, ...bucket && { bucket }, intervalMs, keep };
 }
 
 const INTERVAL_MS_DEFAULT = 3_600_000;
@@ -48,7 +52,7 @@ const KEEP_DEFAULT = 24;
 export const BACKUP_SETTINGS = {
   backupDir: directoryPathSetting(
     "backup-dir",
-    "directory for scheduled backups (default: none are written)",
+    "directory for backups and the log between them (default: none)",
   ),
   backupIntervalMs: durationSetting({
     name: "backup-interval-ms",

@@ -190,7 +190,10 @@ export class SettingReader {
   /** Returns the value of a setting as JSON, for a message; null if no source has it. */
   quote(setting: Setting<unknown>): string | null {
     const found = this.#find(setting);
-    return found && JSON.stringify(settingValueToText(found.given, setting.isList) ?? found.given);
+    if (found === null) return null;
+    return withoutUrlPassword(
+      JSON.stringify(settingValueToText(found.given, setting.isList) ?? found.given),
+    );
   }
 
   #find({ name, isSecret }: Setting<unknown>): { source: string; given: unknown } | null {
@@ -203,6 +206,11 @@ export class SettingReader {
     if (field === undefined || file === null) return null;
     return { source: `${file.path}: "${fieldOf(name)}"`, given: field };
   }
+}
+
+/** Hides the user and password of a URL in a text, so that a message may show it. */
+export function withoutUrlPassword(text: string): string {
+  return text.replace(/:\/\/.*@/, "://…@");
 }
 
 /**

@@ -200,7 +200,12 @@ function readSmallFile(path: string): Uint8Array {
   }
 }
 
-function readText({ path, source }: NamedFile, what: keyof typeof USE_BY_CONTENT): string {
+/**
+ * Reads a small file of credentials as text.
+ *
+ * @throws {ConfigError} if it cannot be read
+ */
+export function readText({ path, source }: NamedFile, what: keyof typeof USE_BY_CONTENT): string {
   try {
     return decodeText(readSmallFile(path), USE_BY_CONTENT[what]);
   } catch (error) {
@@ -223,6 +228,7 @@ function parseOrThrowConfigError<T>(file: NamedFile, expected: string, attempt: 
   }
 }
 
-function unexpectedContentError({ path, source }: NamedFile, expected: string): ConfigError {
+/** Returns the error for a file that lacks what its setting needs. It shows none of the content. */
+export function unexpectedContentError({ path, source }: NamedFile, expected: string): ConfigError {
   return new ConfigError(source, `Expected ${expected} in the file: "${path}"`);
 }

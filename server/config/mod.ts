@@ -5,5 +5,5 @@
  * @module
  */
 
-export { fieldOf, SettingReader } from "./config_sources.ts";
+export { fieldOf, SettingReader, withoutUrlPassword } from "./config_sources.ts";
 export { parseSize } from "./size_units.ts";

@@ -10,6 +10,9 @@ import { closestString } from "@raftkv/core/closest-string";
 
 const PREFIX = "RAFTKV_";
 
+const BUCKET_SECRET_NAMES = ["key", "access-key-id", "secret-access-key", "session-token"]
+  .flatMap((name) => [`backup-${name}`, `backup-${name}-file`]);
+
 /** The names of `NODE_SETTINGS`. A test finds one that is missing here. */
 const SETTING_NAMES = [
   "id",
@@ -40,6 +43,11 @@ const SETTING_NAMES = [
   "backup-dir",
   "backup-interval-ms",
   "backup-keep",
+  "backup-url",
+  "backup-endpoint",
+  "backup-region",
+  ...BUCKET_SECRET_NAMES,
+  "restore",
   "memory-bytes",
   "quota-bytes",
   "history-ms-max",
@@ -69,6 +77,7 @@ const INPUT_VARIABLES = [
 /** The variables that hold a credential of a node or a command, or name its file. */
 export const CREDENTIAL_VARIABLES: readonly string[] = [
   ...["secret", "secret-file", "root-token", "root-token-file", "tls-key"],
+  ...BUCKET_SECRET_NAMES,
   // A client certificate may be bound to a token.
   ...["token", "access-token", "token-file", "client-cert", "client-key", "etcd-password"],
 ].map(variableOf);

@@ -89,6 +89,8 @@ function describeProblem(event: NodeEvent, wording: FlagRewriter): string | null
       return "The disk is nearly full, so the node accepts only writes that free space";
     case "backup_failed":
       return `Cannot save a backup: ${event.reason}`;
+    case "restore_waits":
+      return `The node waits to restore: ${event.problem}`;
     case "damaged":
       return "The disk has returned damaged data, which the node fetches from other members: check the disk";
     case "contents_differ": {

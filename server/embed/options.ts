@@ -113,6 +113,36 @@ export interface OpenOptions<Token extends TokenSource = string> {
 
   /** The directory of scheduled backups, outside `directory`. If not given, the node writes none. */
   readonly backupDir?: string;
+  /** An S3-compatible bucket for backups, as `s3://BUCKET/PREFIX`. It needs a key and credentials. */
+  readonly backupUrl?: string;
+  /** The URL of the bucket's provider, such as `https://s3.example.com`; that of AWS if not given. */
+  readonly backupEndpoint?: string;
+  /** The region of the bucket; `us-east-1` if not given. */
+  readonly backupRegion?: string;
+  /**
+   * The key that encrypts everything in the bucket, of at least 32 characters. Further lines hold
+   * earlier keys, which only decrypt.
+   */
+  readonly backupKey?: string;
+  /** The path of a file in place of `backupKey`. The node reads it for each request. */
+  readonly backupKeyFile?: string;
+  /** The id of the access key for the bucket. */
+  readonly backupAccessKeyId?: string;
+  /** The path of a file in place of `backupAccessKeyId`. The node reads it for each request. */
+  readonly backupAccessKeyIdFile?: string;
+  /** The secret of the access key for the bucket. */
+  readonly backupSecretAccessKey?: string;
+  /** The path of a file in place of `backupSecretAccessKey`. The node reads it for each request. */
+  readonly backupSecretAccessKeyFile?: string;
+  /** The session token of a temporary access key. */
+  readonly backupSessionToken?: string;
+  /** The path of a file in place of `backupSessionToken`. The node reads it for each request. */
+  readonly backupSessionTokenFile?: string;
+  /**
+   * The backup to restore: `STORE` or `STORE@TIMESTAMP` from `backupDir` or `backupUrl`, or the path
+   * of a file. Give all members the same. A value restores only once.
+   */
+  readonly restore?: string;
   /** The time between two backups in milliseconds, from a second to 30 days; an hour if not given. */
   readonly backupIntervalMs?: number;
   /** The number of backups to keep; 24 if not given. */

@@ -11,7 +11,7 @@ import {
   type Setting,
   variableOf,
 } from "@raftkv/server";
-import { SettingReader } from "@raftkv/server/config";
+import { SettingReader, withoutUrlPassword } from "@raftkv/server/config";
 import { findMistakenVariable } from "@raftkv/server/variables";
 import {
   formatSettingsEntryName,
@@ -135,8 +135,9 @@ export function buildNodeConfig(given: GivenSettings): NodeConfig {
   }
   const flags: Record<string, string> = {};
   for (const [name, { text }] of given) flags[name] = text;
-  // There are no flags for the secret and the root token.
-  const env = { RAFTKV_SECRET: flags.secret, RAFTKV_ROOT_TOKEN: flags["root-token"] };
+  // There are no flags for secrets.
+  const secrets = NODE_SETTINGS.filter(({ isSecret }) => isSecret);
+  const env = Object.fromEntries(secrets.map(({ name }) => [variableOf(name), flags[name]]));
   return loadNodeConfig({ flags, env, file: null });
 }
 
@@ -244,5 +245,5 @@ function isRecord(value: unknown): value is object {
 }
 
 function inspectValue(value: unknown): string {
-  return Deno.inspect(value, { breakLength: Infinity });
+  return withoutUrlPassword(Deno.inspect(value, { breakLength: Infinity }));
 }

@@ -48,8 +48,7 @@ export class FlagRewriter {
   /** Rewords a message. It keeps quoted values, and the flags of other commands than `serve`. */
   ofText(text: string): string {
     return text
-      .replace(/\bRAFTKV_SECRET\b(?!")/, "--secret")
-      .replace(/\bRAFTKV_ROOT_TOKEN\b(?!")/, "--root-token")
+      .replace(/\bRAFTKV_\w+\b(?!")/g, (variable) => FLAG_BY_SECRET.get(variable) ?? variable)
       .replace("--heal on", this.#naming.healing)
       .replace(REPLACE_MEMBER_COMMAND_PATTERN, this.#naming.replacing)
       .replace(LEADING_FLAG_PATTERN, (found, lead, flag) => {
@@ -99,6 +98,13 @@ export function replaceErrorMessage(error: Error, message: string): void {
 function denoPermissionErrorMessage({ cause }: Error): string | null {
   return cause instanceof Error && cause.name === "NotCapable" ? cause.message : null;
 }
+
+/** The flags that the secret settings would have, by their variables. */
+const FLAG_BY_SECRET = new Map(
+  NODE_SETTINGS.filter(({ isSecret }) => isSecret).map((
+    { name },
+  ) => [variableOf(name), `--${name}`]),
+);
 
 /** Matches the flag at the start of a `ConfigError`'s message, which names the setting at fault. */
 const LEADING_FLAG_PATTERN = /^(default of |)--([a-z-]+)(?=:|$)/;

@@ -5,6 +5,7 @@
 import type { Vfs } from "@raftkv/storage";
 import type { DialCertificates, DialHeadersAndCallbacks, PeerSocket } from "@raftkv/transport";
 import type { Scheduler } from "../scheduler.ts";
+import type { Bucket, BucketAddress } from "./bucket.ts";
 
 /**
  * A node's access to its environment: time, randomness, disk and network. A simulator can replace
@@ -24,6 +25,8 @@ export interface Host {
   readonly disk: Disk;
   /** Ports and connections. */
   readonly network: Network;
+  /** Returns the client of a bucket. It connects with its first request. */
+  readonly openBucket: (address: BucketAddress) => Bucket;
   /** The limits of the process, and what it uses of them. */
   readonly resources: Resources;
 }

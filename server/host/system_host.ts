@@ -6,6 +6,7 @@ import { nextTick } from "node:process";
 import { setImmediate, setTimeout } from "node:timers";
 import { Scheduler } from "../scheduler.ts";
 import type { Host } from "./host.ts";
+import { SystemBucket } from "./system_bucket.ts";
 import { systemClock } from "./system_clock.ts";
 import { systemDisk } from "./system_disk.ts";
 import { systemNetwork } from "./system_network.ts";
@@ -26,5 +27,6 @@ export const systemHost: Host = {
   randomBytes: systemRandomBytes,
   disk: systemDisk,
   network: systemNetwork,
+  openBucket: (address) => new SystemBucket(address),
   resources: systemResources,
 };

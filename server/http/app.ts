@@ -113,9 +113,9 @@ export function errorHandler(
  * @param options `headers` are added to the `no_leader` response.
  */
 export function createStartupApp(
-  { origins, headers = {} }: {
+  { origins, headers }: {
     readonly origins: Origins;
-    readonly headers?: Readonly<Record<string, string>>;
+    readonly headers?: () => Readonly<Record<string, string>>;
   },
 ): Hono {
   const app = new Hono({ getPath });
@@ -130,7 +130,7 @@ export function createStartupApp(
     const response = failureResponse(new ApiError("no_leader"));
     return newLazyOrStandardResponse(c, {
       ...response,
-      headers: { ...response.headers, ...headers },
+      headers: { ...response.headers, ...headers?.() },
     });
   });
   app.onError((error, c) => newLazyOrStandardResponse(c, failureResponse(apiErrorOf(error))));

@@ -71,6 +71,7 @@ export type NodeReport =
   | WithKindRenamedToEvent<Extract<NodeEvent, { kind: `memory_${string}` | `contents_${string}` }>>
   | { readonly event: "faulty_credentials"; readonly reason: string }
   | WithKindRenamedToEvent<Extract<NodeEvent, { kind: `backup_${string}` | "snapshot_installed" }>>
+  | WithKindRenamedToEvent<Extract<NodeEvent, { kind: "restore_waits" | "restored" }>>
   | { readonly event: "internal_error"; readonly message: string }
   | { readonly event: "failed"; readonly message: string }
   | { readonly event: "stopped" };

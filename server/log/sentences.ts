@@ -71,9 +71,10 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "applied":
       return formatReportAsKeyValues(report);
     case "backup_saved":
-      return `saved a backup of revision ${report.revision} to ${report.file}`;
     case "backup_failed":
-      return `cannot save a backup: ${report.reason}`;
+    case "restore_waits":
+    case "restored":
+      return describeBackupReport(report);
     case "refusing":
       return `cannot accept all connections: ${report.reason}`;
     case "slow_read_ended":
@@ -84,6 +85,25 @@ export function describeReport(report: NodeReport, node: string | null): string 
       return `failed: ${report.message}`;
     case "stopped":
       return "stopped";
+  }
+}
+
+function describeBackupReport(
+  report: Extract<NodeReport, { event: `backup_${string}` | `restore${string}` }>,
+): string {
+  switch (report.event) {
+    case "backup_saved":
+      return `saved a backup of revision ${report.revision} to ${report.file}`;
+    case "backup_failed":
+      return `cannot save a backup: ${report.reason}`;
+    case "restore_waits":
+      return `waits to restore: ${report.problem}`;
+    case "restored":
+      return [
+        `restored revision ${report.revision}, as of ${new Date(report.timeMs).toISOString()}`,
+        ...report.keptAs === null ? [] : [`the old files now end in ${report.keptAs}`],
+        ...report.warnings,
+      ].join("; ");
   }
 }
 

@@ -176,6 +176,16 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return copyResultForCaller(result, this.isSoleMember);
   }
 
+  /** Returns a new instance of the same machine, in its initial state. */
+  createSibling(): ProgramMachine<State, Command, Result, Query, Answer> {
+    return new ProgramMachine(this.#definition);
+  }
+
+  /** Raises the revision and clears the store id, so that a restored state starts a new store. */
+  bumpRevision(by: number): void {
+    this.#head = { ...this.#head, revision: this.revision + by, storeId: null };
+  }
+
   query(query: Query): Answer {
     return this.#definition.query(this.#state, query);
   }

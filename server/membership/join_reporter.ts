@@ -22,7 +22,8 @@ const NEW_PROBLEM_EXTRA_DELAY_MS = 2_000;
  * has begun to join keeps trying at each start, whatever the settings say.
  */
 const BOOTSTRAP_ADVICE =
-  "If no cluster exists yet, start one node without --join, on a new data directory";
+  "If all members have lost their data, start them with --restore. If no cluster exists yet, start " +
+  "one node without --join, on a new data directory";
 
 /** The message for a `--join` URL whose node is itself waiting to join. */
 export const ALSO_JOINING_PROBLEM = `It is waiting to join, too. ${BOOTSTRAP_ADVICE}`;

@@ -35,6 +35,8 @@ export type MembersResult =
    * other members before it creates one.
    */
   | { readonly kind: "silent" | "empty"; readonly reason: string }
+  /** The responding node waits to restore a backup, and describes itself in `offer`. */
+  | { readonly kind: "restoring"; readonly offer: unknown; readonly reason: string }
   /** The responding node cannot start, and its directory has the data of the cluster `clusterId`. */
   | { readonly kind: "keeps_data"; readonly clusterId: string; readonly reason: string };
 
@@ -46,6 +48,8 @@ export const STARTING_NODE_HEADERS = {
   run: "raftkv-run",
   /** The id of the cluster whose data the node holds, although it cannot start. */
   keepsData: "raftkv-keeps-data",
+  /** The node waits to restore a backup. The value is its offer to the other members, as JSON. */
+  restore: "raftkv-restore",
 } as const;
 
 /** What a node needs in order to send requests to other nodes. */
@@ -85,6 +89,12 @@ export async function sendMembersRequest(
   const { headers, text } = response;
   if (headers.has(STARTING_NODE_HEADERS.empty)) {
     return { kind: "empty", reason: "The node at this URL has no data directory yet" };
+  }
+  const offer = headers.get(STARTING_NODE_HEADERS.restore);
+  if (offer !== null) {
+    const reason =
+      "The node at this URL waits to restore a backup: Give all members the same --restore";
+    return { kind: "restoring", offer: parseJson(offer), reason };
   }
   const clusterId = headers.get(STARTING_NODE_HEADERS.keepsData);
   if (clusterId !== null) {

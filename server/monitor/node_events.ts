@@ -164,6 +164,19 @@ export type NodeEvent =
   | { readonly kind: "not_reloaded"; readonly what: string; readonly reason: string }
   /** The node uses a certificate or secret that others may refuse. */
   | { readonly kind: "faulty_credentials"; readonly reason: string }
+  /** The node was started to restore a backup, and cannot go on because of `problem`. */
+  | { readonly kind: "restore_waits"; readonly problem: string }
+  /**
+   * The node has restored `revision` of the old store, which dates from `timeMs`. The files that were
+   * in its data directory now end in `keptAs`, which is null if there were none.
+   */
+  | {
+    readonly kind: "restored";
+    readonly revision: number;
+    readonly timeMs: number;
+    readonly keptAs: string | null;
+    readonly warnings: readonly string[];
+  }
   /** The node has written and verified a scheduled backup. */
   | { readonly kind: "backup_saved"; readonly file: string; readonly revision: number }
   /**

@@ -1,19 +1,26 @@
 // Checks that refuse a start which would expose the store. They tell the operator at once what is
 // wrong. Where they cannot know, the node starts, and its `Guard` still requires tokens.
 
-import { authChangeIn } from "@raftkv/core/kv";
+import { isIndexOfRestoredStore } from "@raftkv/core/identity";
+import { authChangeIn, type AuthReader } from "@raftkv/core/kv";
 import {
   type DurableState,
   isCorrupt,
   isStateLost,
   type Member,
+  recoveredLastIndex,
   type StoredEntry,
 } from "@raftkv/core/raft";
 import { ConfigError } from "../config/config_sources.ts";
 import { requiresTokensAtAddress } from "../config/open_access.ts";
 import { servesWithoutToken } from "../membership/members_client.ts";
 import type { ReplicatedMachine } from "./replicated_machine.ts";
-import type { DirectoryState, IdentityWithOrigin, StartContext } from "./start_mode.ts";
+import {
+  type DirectoryState,
+  healsWhenEmpty,
+  type IdentityWithOrigin,
+  type StartContext,
+} from "./start_mode.ts";
 
 type MachineAuth = Pick<ReplicatedMachine<unknown>, "auth">;
 
@@ -27,19 +34,47 @@ export async function checkAccessOfEmptyNode(
   start: StartContext,
   { owner, auth }: Pick<DirectoryState, "owner"> & MachineAuth,
 ): Promise<void> {
-  if (start.config.join.length > 0 || start.config.members.length > 1) {
-    requireSharedCredentials(start);
-  }
+  if (hasListedPeers(start)) requireSharedCredentials(start);
   if (owner !== null) return;
   requireSecretForTokensAndPeers(start);
   if (auth === undefined || !dependsOnStoreForTokens(start)) return;
-  const { config: { heals, members, dataDirectory }, urls } = start;
-  const mayJoin = urls.length > 0 || (heals === true && dataDirectory !== null);
+  const { config, config: { members, dataDirectory }, urls } = start;
+  const mayJoin = urls.length > 0 || (healsWhenEmpty(config) && dataDirectory !== null);
   if (!mayJoin) throw openStoreError(start, "the new store would have no authentication");
   const request = { ...start, timeoutMs: OPEN_CLUSTER_PROBE_TIMEOUT_MS };
   const others = [...urls, ...members.map(({ url }) => url)];
   const areOpen = await Promise.all(others.map((url) => servesWithoutToken(url, request)));
   if (areOpen.includes(true)) throw openStoreError(start, "its cluster has authentication off");
+}
+
+/**
+ * Checks a node before it takes part in a restore, and so moves its files aside.
+ *
+ * @throws {ConfigError} if it has peers, and credentials that they do not share
+ */
+export function checkAccessBeforeRestore(start: StartContext): void {
+  if (hasListedPeers(start)) requireSharedCredentials(start);
+}
+
+/**
+ * Checks a restored store that has not served yet. It is a new cluster, and so can still get a secret.
+ *
+ * @throws {ConfigError} if it has tokens and peers, but the node has no secret
+ */
+export function requireSecretForRestoredTokens(
+  { credentials }: StartContext,
+  { auth, members }: { readonly auth: AuthReader | undefined; readonly members: readonly Member[] },
+): void {
+  const hasTokens = auth?.isEnabled === true || credentials.hasRootToken;
+  if (!hasTokens || members.length < 2 || credentials.secrets.length > 0) return;
+  throw new ConfigError(
+    "--secret-file",
+    `The restored store has tokens and peers, so ${SECRET_ADVICE}`,
+  );
+}
+
+function hasListedPeers({ config }: StartContext): boolean {
+  return config.join.length > 0 || config.members.length > 1;
 }
 
 /**
@@ -60,6 +95,11 @@ export function checkAccessOfStore(
   if (logged === null ? identity.origin !== "founder" : logged.length > 1) {
     requireSharedCredentials(start);
   }
+  const lastIndex = recoveredLastIndex(recovered);
+  // The first leader of a restored store records the members' directories.
+  const isNew = isIndexOfRestoredStore(lastIndex) && recovered.snapshot?.last.index === lastIndex &&
+    recovered.snapshot.configuration.members.every(({ incarnation }) => incarnation === undefined);
+  if (isNew) requireSecretForRestoredTokens(start, { auth: auth?.(), members: logged ?? [] });
   if (auth === undefined || !dependsOnStoreForTokens(start)) return;
   // The entry that enabled authentication may be among those that the node has lost or not received.
   const isCatchingUp = identity.origin !== "founder" &&
@@ -100,10 +140,13 @@ function requireSecretForTokensAndPeers({ config, credentials, urls }: StartCont
   if (!hasPeers || !credentials.hasRootToken || credentials.secrets.length > 0) return;
   throw new ConfigError(
     config.members.length > 1 ? "--cluster" : "--join",
-    "With a root token and peers, the node needs a cluster secret (RAFTKV_SECRET or --secret-file), " +
-      "or any local process could connect as a member. Give all members the same one",
+    `With a root token and peers, ${SECRET_ADVICE}`,
   );
 }
+
+const SECRET_ADVICE =
+  "the node needs a cluster secret (RAFTKV_SECRET or --secret-file), or any local " +
+  "process could connect as a member. Give all members the same one";
 
 const OPEN_CLUSTER_PROBE_TIMEOUT_MS = 1_000;
 

@@ -1,38 +1,52 @@
-// Connects the schedule of backups to the state and the data directory of a node.
+// Connects the backups to the state, the log and the data directory of a node.
 
-import type { BackedUpStateMachine } from "../backups/directory.ts";
 import { dataDirectoryNeedsOf } from "../backups/disk_space.ts";
-import { ScheduledBackups } from "../backups/schedule.ts";
+import { NodeBackups } from "../backups/node_backups.ts";
 import type { Services, ServingNode } from "../service/services.ts";
 import type { NodeServiceOptions } from "./replicated_machine.ts";
 
-/** Creates the schedule; null if the node writes no backups. */
+/** Creates the schedules of the node's targets; null if it has none. */
 export function createScheduledBackups<Result>(
   { service, admin }: Omit<Services<ServingNode>, "reports">,
-  { host, config, replicated, replica, onEvent }: NodeServiceOptions<Result>,
-): ScheduledBackups | null {
+  { host, config, clusterId, replicated, replica, store, onEvent }: NodeServiceOptions<Result>,
+): NodeBackups | null {
   if (config.backups === undefined) return null;
-  const dataNeeds = () =>
-    dataDirectoryNeedsOf(config, { stateBytes: service.stateBytes, isFull: replica.isShortOfRoom });
-  const backedUp: BackedUpStateMachine = {
-    get revision() {
-      return replicated.machine.revision;
-    },
-    get storeId() {
-      return service.storeId;
-    },
-    verifier: replicated.backupVerifier,
-  };
-  return new ScheduledBackups({
+  const { machine } = replicated;
+  return new NodeBackups({
     ...config.backups,
     host,
+    clusterId,
     service,
     admin,
-    machine: backedUp,
+    replica,
+    store,
+    machine: {
+      get revision() {
+        return machine.revision;
+      },
+      get storeId() {
+        return machine.storeId;
+      },
+      get stateHash() {
+        return machine.stateHash ?? "";
+      },
+      verifier: replicated.backupVerifier,
+    },
+    captureOwn() {
+      const captured = replica.capture(replicated.backupSlices);
+      return captured && { ...captured, revision: machine.revision, storeId: machine.storeId };
+    },
+    isQuiet: replicated.isQuiet,
+    mayChange: replicated.mayChange,
+    skewMs: () => host.clock.dateMs() - replicated.now(host.clock).wallMs,
     contents: replica.contents,
     // A backup is no larger than the store is in memory.
     sizeBytesMax: () => service.memory?.usedBytes ?? service.stateBytes,
-    dataNeeds,
+    dataNeeds: () =>
+      dataDirectoryNeedsOf(config, {
+        stateBytes: service.stateBytes,
+        isFull: replica.isShortOfRoom,
+      }),
     onEvent,
   });
 }

@@ -2,7 +2,6 @@
 // the clients of the cluster that the operator meant.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
-import { isIndexOfRestoredStore } from "@raftkv/core/identity";
 import { type DurableState, recoveredConfigurations } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import { readHadPeers, writeHadPeers } from "@raftkv/storage";
@@ -21,7 +20,6 @@ export async function refuseJoinOnLoneStore(
   recovered: DurableState,
 ): Promise<void> {
   if (join.length === 0 || dataDirectory === null) return;
-  if (isIndexOfRestoredStore(recovered.snapshot?.last.index ?? 0)) return;
   if (showsPeers(recovered)) return await writeHadPeers(dataDirectory, { vfs });
   if (await readHadPeers(dataDirectory, { vfs })) return;
   throw new ConfigError(

@@ -4,7 +4,7 @@ import type { Storage, Transport } from "@raftkv/core";
 import type { Hono } from "hono";
 import type { Configuration, Member, NodeId, StoredEntry } from "@raftkv/core/raft";
 import type { Replica, StateMachine } from "@raftkv/core/replica";
-import type { ScheduledBackups } from "../backups/schedule.ts";
+import type { NodeBackups } from "../backups/node_backups.ts";
 import type { Origins } from "../config/origins.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type { GrpcHandler } from "../listener/grpc.ts";
@@ -22,7 +22,7 @@ import type { NodeResources, ReplicatedMachine } from "./replicated_machine.ts";
 export interface NodeApi<Result> extends Services<NodeService<Result>> {
   readonly reports: NodeReports;
   /** The backup schedule, which the node must start; null if it writes no backups. */
-  readonly backups: ScheduledBackups | null;
+  readonly backups: NodeBackups | null;
   /** The HTTP API. */
   readonly app: Hono;
   /** Serves a call of the embedding program without HTTP. Only a key-value node has it. */

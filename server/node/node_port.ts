@@ -40,6 +40,7 @@ export class NodePort {
   readonly #resources: NodeResources;
   readonly #opened: AsyncDisposableStack;
   #listener: NodeListener | null = null;
+  #headers: Readonly<Record<string, string>> = {};
 
   /** @param opened Closes the port if the start fails. */
   constructor(resources: NodeResources, opened: AsyncDisposableStack) {
@@ -51,20 +52,21 @@ export class NodePort {
    * Opens the port unless it is already open, and returns its listener.
    *
    * @param headers The `STARTING_NODE_HEADERS` with which the starting node describes itself to other
-   *   members.
+   *   members. They replace those of an earlier call.
    */
   open(
     headers: Record<string, string>,
     origins = createOriginCheck(this.#resources.config),
   ): NodeListener {
-    this.#listener ??= this.#opened.adopt(this.#listen(headers, origins), (port) => port.close());
+    this.#headers = headers;
+    this.#listener ??= this.#opened.adopt(this.#listen(origins), (port) => port.close());
     return this.#listener;
   }
 
-  #listen(headers: Record<string, string>, origins: Origins): NodeListener {
+  #listen(origins: Origins): NodeListener {
     const { host, config, budget, credentials, onEvent } = this.#resources;
     const { id, limits, dataDirectory } = config;
-    const starting = createStartupApp({ origins, headers });
+    const starting = createStartupApp({ origins, headers: () => this.#headers });
     starting.route("/", etcdRoutesDuringStartup());
     const health = { status: "unavailable", nodeId: id ?? "", role: "learner", leaderId: null };
     starting.get(

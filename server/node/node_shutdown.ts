@@ -76,6 +76,7 @@ export class NodeShutdown<Result> {
     await this.#finishRequests(untilMs);
     try {
       if (!await loop.finish()) throw await loop.failure;
+      await api.backups?.flush();
       await api.saveAtStop?.();
     } catch (error) {
       // Handle the failure instead of finishing the orderly stop.

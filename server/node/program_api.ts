@@ -33,6 +33,8 @@ export function replicatedProgram(
     versionSetBy: clusterVersionSetBy,
     now: nowWithSystemTimestamp,
     mayChange: true,
+    isQuiet: () => false,
+    createScratch: () => machine.createSibling(),
     backupSlices: () => backupSlicesOf(machine),
     backupVerifier: () => machine.backupVerifier(),
     logsRequests: false,

@@ -7,6 +7,8 @@ import type { AuthReader } from "@raftkv/core/kv";
 import type { Entry, StoredEntry } from "@raftkv/core/raft";
 import type { Input, Replica, StateMachine, StateRestorer, WithView } from "@raftkv/core/replica";
 import type { Credentials } from "../auth/credentials.ts";
+import type { RestorableMachine } from "../backups/new_store.ts";
+import type { ReplayMachine } from "../backups/replay.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
 import type { ByteBudget } from "../flow/mod.ts";
@@ -46,6 +48,10 @@ export interface ReplicatedMachine<Result, Api = unknown> {
    * way to the log: followers get it instead of older entries, and a stop waits for it.
    */
   readonly mayChange: boolean;
+  /** Whether a command changes nothing that a client wrote, as the renewal of a lease. */
+  readonly isQuiet: (payload: Uint8Array) => boolean;
+  /** Returns a further machine in its initial state, for a restore. */
+  readonly createScratch: (config: NodeConfig) => ReplayMachine & RestorableMachine;
   /** Encodes the current state for a backup, in slices. */
   readonly backupSlices: () => WithView<Iterable<Uint8Array>>;
   /** Returns a checker for the state in a backup. */

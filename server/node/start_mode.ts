@@ -4,7 +4,7 @@
 import { invariant } from "@raftkv/core";
 import { decideWhetherNodeMustStop, type EmptyNode } from "@raftkv/core/replica";
 import { haveDifferentClusterIds } from "@raftkv/core/identity";
-import { hasName } from "@raftkv/core/raft";
+import { hasName, type NodeId } from "@raftkv/core/raft";
 import {
   clearUnusedLog,
   DirectoryUnusableError,
@@ -12,6 +12,7 @@ import {
   readFence,
   readIdentity,
   readJoining,
+  type ReadProgress,
   writeJoining,
 } from "@raftkv/storage";
 import { NODE_ID_DEFAULT, type NodeConfig } from "../config/config.ts";
@@ -40,6 +41,8 @@ export interface StartContext extends NodeResources {
   /** The `--join` URLs of this start, and those that the directory has kept from an earlier join. */
   readonly urls: readonly string[];
   readonly signal: AbortSignal;
+  /** Rejects if the node must not found a store. */
+  readonly beforeFounding: () => Promise<void>;
 }
 
 /** The contents of a node's data directory that decide its `StartMode`. */
@@ -130,7 +133,8 @@ export function chooseStartMode(
   { owner, joinUrls }: DirectoryState,
   { config, opensPort }: { readonly config: NodeConfig; readonly opensPort: boolean },
 ): StartMode {
-  const { dataDirectory: directory, heals = false, members } = config;
+  const { dataDirectory: directory, members } = config;
+  const heals = healsWhenEmpty(config);
   const name = config.id ?? owner?.nodeId ?? NODE_ID_DEFAULT;
   const origin = joinUrls === null ? "founder" : "joined";
   if (owner !== null) {
@@ -163,6 +167,11 @@ export function chooseStartMode(
   return isHealing ? { kind: "heal", directory, identity } : { kind: "join", directory };
 }
 
+/** Whether an empty node rejoins its cluster. With `--restore`, it gets here only beside a restored one. */
+export function healsWhenEmpty({ heals, restore }: NodeConfig): boolean {
+  return heals === true || restore !== undefined;
+}
+
 /** Gets the identity that the mode calls for. To join or heal, this waits for the cluster. */
 export async function obtainIdentity(
   start: StartContext,
@@ -177,6 +186,7 @@ export async function obtainIdentity(
     case "bootstrap":
       if (mode.listensFirst) await refuseIfFormerPeerDials(start, mode.identity);
       else checkPortIsFree(start);
+      await start.beforeFounding();
       return mode.identity;
     case "join":
       return await joinAsNewMember(start, mode.directory);
@@ -221,7 +231,7 @@ async function joinAsNewMember(
   directory: string,
 ): Promise<IdentityWithOrigin> {
   const { host, config, credentials, urls } = start;
-  const { replaces, heals = false } = config;
+  const [{ replaces }, heals] = [config, healsWhenEmpty(config)];
   const joiner = openPortToJoin(start, {});
   await writeJoining(directory, urls, { vfs: host.disk.vfs });
   const url = config.url ?? credentials.secured(urlOfAddress(joiner.listener));
@@ -244,7 +254,10 @@ async function rejoinOrBootstrap(
   await oldPeers?.listen();
   const others = () => oldPeers?.members ?? listed;
   const joined = await healEmptyNodeUnlessNew({ ...joiner, node, others });
-  if (joined === null) return identity;
+  if (joined === null) {
+    await start.beforeFounding();
+    return identity;
+  }
   await writeJoining(directory, others().map(({ url }) => url), { vfs: host.disk.vfs });
   return { origin: "added", ...joined };
 }
@@ -265,12 +278,32 @@ async function refuseIfFormerPeerDials(start: StartContext, identity: NodeIdenti
   throwIfDecidedToStop(verdict, node.id);
 }
 
-function emptyNodeOf({ config, credentials }: StartContext, identity: NodeIdentity): EmptyNode {
-  const { nodeId: id, clusterId } = identity;
-  const url = config.url ?? configuredUrlOf(config, id) ??
-    credentials.secured(urlOfAddress(config));
-  return { id, url, clusterId };
+function emptyNodeOf(start: StartContext, { nodeId: id, clusterId }: NodeIdentity): EmptyNode {
+  return { id, url: ownUrlOf(start, id), clusterId };
 }
+
+/** Returns the URL of a node by its settings alone. */
+export function ownUrlOf({ config, credentials, port }: StartContext, id: NodeId): string {
+  if (port === null) return PORTLESS_NODE_URL;
+  return config.url ?? configuredUrlOf(config, id) ?? credentials.secured(urlOfAddress(config));
+}
+
+/** The URL of a node without a port; the name is reserved and has no address (RFC 2606). */
+export const PORTLESS_NODE_URL = "http://embedded.invalid";
+
+/** Returns a function that reports progress at most once a second, and first after a second. */
+export function progressReporter(
+  { host: { clock }, onEvent }: NodeResources,
+): (progress: ReadProgress) => void {
+  let reportedMs = clock.nowMs();
+  return (progress) => {
+    if (clock.nowMs() - reportedMs < PROGRESS_REPORT_INTERVAL_MS) return;
+    reportedMs = clock.nowMs();
+    onEvent({ kind: "reading", ...progress });
+  };
+}
+
+const PROGRESS_REPORT_INTERVAL_MS = 1_000;
 
 function acceptFormerPeers(
   start: StartContext & { readonly port: NodePort },

@@ -8,7 +8,7 @@ import {
   decodeCallerAndCommand,
   decodeIfSetQuotas,
   isLeaderCommand,
-  type KvStateMachine,
+  KvStateMachine,
   type RequestKey,
   requestKeyOf,
   versionSetBy,
@@ -65,6 +65,12 @@ export function replicatedStore(
     versionSetBy,
     now: nowWithMonotonicTimestamp,
     mayChange: false,
+    isQuiet(payload) {
+      const command = machine.isRenewal(payload) ? null : decodeCallerAndCommand(payload)?.command;
+      return !command || isLeaderCommand(command);
+    },
+    createScratch: (config) =>
+      Object.assign(new KvStateMachine(), { budgetBytes: storeMemoryLimitsOf(config).budgetBytes }),
     backupSlices: () => machine.snapshot(),
     backupVerifier: () => machine.verifier(),
     hashContents: () => machine.hashContents(),

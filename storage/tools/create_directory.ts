@@ -56,14 +56,33 @@ export async function createDataDirectory(
     if (existingName !== undefined) {
       throw new DirectoryUnusableError(path, `It is not empty: "${existingName}" is in it`);
     }
-    const meta = await writeInitialData(directory, { ...initial, entries: [], sequence: 1 });
-    // The new cluster has no later state yet, so the member may serve this one without a leader.
-    const record = new AppliedRecordWriter(directory, initial.identity);
-    await record.write(meta.last).finally(() => record.close());
-    return meta;
+    return await writeNewStore(directory, initial);
   } finally {
     lock.release();
   }
+}
+
+/**
+ * Writes a snapshot and an empty log after it into a locked directory.
+ *
+ * @param onVerified Called once the snapshot is written, before any file has its final name. It must
+ *   move the files of an old store aside.
+ * @throws {StorageFullError} if the disk is full
+ */
+export async function writeNewStore(
+  directory: Directory,
+  initial: Omit<InitialData, "sequence" | "entries">,
+  onVerified?: () => Promise<void>,
+): Promise<SnapshotMeta> {
+  const meta = await writeInitialData(
+    directory,
+    { ...initial, entries: [], sequence: 1 },
+    onVerified,
+  );
+  // The new cluster has no later state yet, so the member may serve this one without a leader.
+  const record = new AppliedRecordWriter(directory, initial.identity);
+  await record.write(meta.last).finally(() => record.close());
+  return meta;
 }
 
 /**
@@ -76,13 +95,14 @@ export async function createDataDirectory(
 export async function writeInitialData(
   directory: Directory,
   initial: InitialData,
+  onVerified: () => Promise<void> = async () => {},
 ): Promise<SnapshotMeta> {
   const { identity, point } = initial;
   invariant(point.last.index > 0, "the initial snapshot covers at least one log entry");
   try {
     const options = { name: SAVING_SNAPSHOT_NAME, identity, point };
     const writer = await SnapshotWriter.create(directory, options);
-    const meta = await writeInitialSnapshot(writer, initial.slices);
+    const meta = await writeInitialSnapshot(writer, initial.slices, onVerified);
     // No log of this cluster ever held the last entry.
     await writer.publish(meta.digest, false);
     await createLog(directory, initial);
@@ -97,13 +117,16 @@ export async function writeInitialData(
 async function writeInitialSnapshot(
   writer: SnapshotWriter,
   slices: InitialData["slices"],
+  onVerified: () => Promise<void>,
 ): Promise<SnapshotMeta> {
   try {
     for await (const slice of slices) {
       writer.write(slice);
       await writer.syncIfDue();
     }
-    return writer.finish();
+    const meta = writer.finish();
+    await onVerified();
+    return meta;
   } catch (error) {
     await writer.discard();
     throw error;

@@ -35,21 +35,25 @@ export type SpawnNode = (node: {
   readonly args: readonly string[];
 }) => NodeProcess;
 
-/** The environment variables with the paths of a node's secret, root token and TLS files. */
+/** The environment variables with the paths of a node's secrets, tokens and TLS files. */
 export const NODE_CREDENTIAL_FILE_VARIABLES: readonly string[] = [
   "RAFTKV_SECRET_FILE",
   "RAFTKV_ROOT_TOKEN_FILE",
   "RAFTKV_TLS_CERT",
   "RAFTKV_TLS_KEY",
   "RAFTKV_TLS_CA",
+  "RAFTKV_BACKUP_KEY_FILE",
+  "RAFTKV_BACKUP_ACCESS_KEY_ID_FILE",
+  "RAFTKV_BACKUP_SECRET_ACCESS_KEY_FILE",
+  "RAFTKV_BACKUP_SESSION_TOKEN_FILE",
 ];
 
 /** Returns a function that starts nodes from a script, or from this binary if it is compiled. */
 export function createNodeSpawner(script: string): SpawnNode {
   return ({ dataDir, secretFile, args }) => {
-    // The nodes inherit the variables.
+    // The nodes inherit the variables. `RAFTKV_RESTORE` may name a file.
     const backupDir = Deno.env.get("RAFTKV_BACKUP_DIR");
-    const credentialFiles = NODE_CREDENTIAL_FILE_VARIABLES.flatMap((name) =>
+    const credentialFiles = [...NODE_CREDENTIAL_FILE_VARIABLES, "RAFTKV_RESTORE"].flatMap((name) =>
       Deno.env.get(name) || []
     );
     if (secretFile !== undefined) {

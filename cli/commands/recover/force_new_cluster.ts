@@ -5,6 +5,7 @@ import { UsageError } from "../../failures.ts";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { hasName, type Member, type NodeId } from "@raftkv/core/raft";
 import { parseNodeId, parseNodeUrl, recoveredMembers } from "@raftkv/server";
+import { markIn } from "@raftkv/server/backup-files";
 import { type DirectoryReport, inspectDirectory } from "@raftkv/storage/inspect";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { confirm } from "../../terminal/confirm.ts";
@@ -30,13 +31,15 @@ export async function forceNewCluster(
   if (isOfProgram) throw customMachineFailure();
   const id = resolveMemberId(found, settings.id);
   await confirm(invocation, { explanation: describeRecoveryRisks(found), word: id });
-  const clusterId = crypto.getRandomValues(new Uint8Array(16)).toHex();
   const nowMs = Date.now();
   let rebuilt: RebuiltClusterData | null = null;
   const rescue = await recoverAsNewCluster(directory, {
     nodeId: id,
     verifier,
-    rebuild: async (store) => {
+    rebuild: async (store, before) => {
+      // The mark tells a `--restore` that is still set that it has been done.
+      const clusterId = crypto.getRandomValues(new Uint8Array(8)).toHex() +
+        markIn(before.clusterId);
       const member = memberWithResolvedUrl(
         { ...settings, id },
         recoveredMembers(store.recovered) ?? [],

@@ -3,10 +3,8 @@
 import { LIMITS, type Storage } from "@raftkv/core";
 import { encodeConfiguration } from "@raftkv/core/codec";
 import { isCustomMachineEntry } from "@raftkv/core/machine";
-import { KvStateMachine, leapOfRestore } from "@raftkv/core/kv";
-import { verifiedSlices } from "@raftkv/core/replica";
+import { KvStateMachine } from "@raftkv/core/kv";
 import {
-  configurationOf,
   type DurableState,
   type Entry,
   indexAfter,
@@ -18,11 +16,11 @@ import {
   type SnapshotMeta,
   termAfter,
 } from "@raftkv/core/raft";
+import { beginNewStore } from "@raftkv/server/backup-files";
 import { readRecoveredLog } from "@raftkv/storage";
 import type { InitialData } from "@raftkv/storage/recover";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
-import { newClusterSnapshotPoint } from "../snapshot/new_cluster.ts";
 
 /** The initial data of the new cluster. */
 export interface RebuiltClusterData {
@@ -63,16 +61,19 @@ export async function buildInitialDataFromStorage(
     }
   }
   const lastRevision = machine.revision;
-  machine.bumpRevision(leapOfRestore(lastRevision));
   const { index, term } = last;
   if (index === 0) {
     const message = "Cannot recover from this member: Its log is empty";
     throw new CommandFailure(message, { code: "empty_log" });
   }
-  const point = newClusterSnapshotPoint(
-    { last: { index, term }, configuration: configurationOf([member]) },
-    [member],
-  );
+  const identity = { clusterId, nodeId: member.id };
+  const initial = beginNewStore(machine, {
+    identity,
+    members: [member],
+    last: { index, term },
+    dateMs: nowMs,
+  });
+  const { point } = initial;
   const trace: Entry = {
     index: indexAfter(point.last.index),
     term: termAfter(hardState.term),
@@ -80,18 +81,7 @@ export async function buildInitialDataFromStorage(
     timeMs: nowMs,
     payload: encodeConfiguration(point.configuration),
   };
-  const identity = { clusterId, nodeId: member.id };
-  return {
-    machine,
-    lastRevision,
-    initialData: {
-      identity,
-      point,
-      entries: [trace],
-      stateVersion: machine.version,
-      slices: verifiedSlices(machine.snapshot(), machine),
-    },
-  };
+  return { machine, lastRevision, initialData: { ...initial, entries: [trace] } };
 }
 
 /**

@@ -51,7 +51,7 @@ export async function restore(
   const { summary, machine } = backup;
   const warnings = dataLossWarnings(backup);
   const { header } = summary;
-  const { clusterId, meta } = await restoreBackup(backup, settings);
+  const { clusterId, meta } = await restoreBackup(backup, { ...settings, dateMs: Date.now() });
   const { index } = meta.last;
   const content = summarizeBackupState(machine);
   const ids = members.map((member) => member.id).join(", ");

@@ -1,6 +1,7 @@
 // The state of a program's own machine in a backup. Only the program can decode it, so the command
 // line reads its header and copies the rest unchanged.
 
+import { APPLIED_VERSION } from "@raftkv/core";
 import { concatBytes } from "@raftkv/core/bytes";
 import {
   createMachineSnapshotRestorer,
@@ -30,6 +31,10 @@ export class OpaqueMachineState {
   /** The cluster version. */
   get version(): number {
     return this.#snapshot.head.clusterVersion;
+  }
+
+  get [APPLIED_VERSION](): number {
+    return this.version;
   }
 
   get machineVersion(): number {

@@ -361,8 +361,10 @@ export const CLUSTER_SHAPES = {
   Host: {
     /** The node's wall clock when it made this report, in milliseconds since 1970. */
     timeMs: "integer",
-    /** The state of the node's `--backup-dir`; absent without one, or until it reaches a majority. */
+    /** The state of the node's `--backup-dir`; absent without one, or until the node has checked it. */
     backups: "BackupDirectory?",
+    /** The same for the node's `--backup-url`. */
+    bucket: "BackupDirectory?",
     /** The certificate in the node's chain that expires first; absent without TLS. */
     certificate: "CertificateExpiry?",
     /** The credentials, such as `secret`, whose new files are unusable, so the old ones stay in use. */

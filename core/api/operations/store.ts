@@ -380,7 +380,7 @@ export const STORE_SHAPES = {
     revision: "integer",
   },
   BackupDirectory: {
-    /** The absolute path of the backup directory on the node's machine. */
+    /** The absolute path of the directory on the node's machine, or the URL of the bucket. */
     path: "string",
     /** The number of backups of the running store in the directory. */
     count: "integer",
@@ -392,6 +392,12 @@ export const STORE_SHAPES = {
     others: "OtherBackups[]",
     /** The backups of the running store that the node has found corrupt; absent if none are. */
     damaged: "DamagedBackups?",
+    /** For how many milliseconds the target has lacked a write. Only the leader reports it. */
+    behindMs: "integer?",
+    /** Why the last attempt to read or write the target failed; absent if it did not. */
+    failure: "string?",
+    /** True if the node has no key for the newest object. It then writes and deletes nothing. */
+    lacksKey: "boolean?",
   },
   DamagedBackups: {
     /** The number of corrupt backups. */
@@ -402,8 +408,8 @@ export const STORE_SHAPES = {
   OtherBackups: {
     /** The store that these backups were taken of, as `raftkv snapshot list` names it. */
     store: "string",
-    /** `lost`: data the running store has lost. `uncertain`: possibly its own. Otherwise `other`. */
-    kind: "'other' | 'lost' | 'uncertain'",
+    /** `lost`: writes that the running store has lost. Otherwise `other`. */
+    kind: "'other' | 'lost'",
     /** True if the running store was rolled back, and lacks writes that these backups hold. */
     setBack: "boolean?",
     /** The number of backups of that store in the directory. */

@@ -41,6 +41,23 @@ export function revisionAfterRestore(
   return areClocksUseless ? revision + REVISION_LEAP : Math.max(date, revision);
 }
 
+/**
+ * Returns the number after which a restored store continues its lease ids or its log indexes, which are
+ * the ids of sessions. That is the date in microseconds, as for revisions. Where the date does not
+ * help, the leap depends on the new cluster's id, so that two restores of one backup still differ.
+ *
+ * @param last The last id in the backup.
+ * @param restore `dateMs` is 0 if several hosts must each compute the same number.
+ */
+export function idAfterRestore(
+  last: number,
+  { dateMs, clusterId }: { readonly dateMs: number; readonly clusterId: string },
+): number {
+  const date = Math.min(dateMs * 1_000, DATE_REVISIONS.max);
+  if (date > last && isDate(date)) return date;
+  return last + REVISION_LEAP + Number.parseInt(clusterId.slice(0, 10), 16);
+}
+
 function isDate(revision: number): boolean {
   return revision >= DATE_REVISIONS.min && revision < DATE_REVISIONS.max;
 }

@@ -18,7 +18,6 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
   const { certificate, unusable, faults, isReachable, requiresTls } = node;
   const disk = monitor.disk.read(node.dataDirectory);
   const boundBytes = diskBytesMaxOf(service.stateBytes, node);
-  const backups = sources.backups?.directory ?? null;
   const syncMs = monitor.sampler.medianSyncMs;
   const { residentBytes, heapUsedBytes: heapBytes } = host.resources.usage();
   const { memoryBytes: residentBytesMax, heapBytes: heapBytesMax } = monitor.memoryLimits;
@@ -37,7 +36,7 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
     lacks: isReachable ? lacks : [],
     ...lacksSecret ? { lacksSecret } : {},
     process: { residentBytes, residentBytesMax, heapBytes, heapBytesMax },
-    ...backups === null ? {} : { backups },
+    ...sources.backups?.targets,
     retention: isShortOfRoom ? { ...node.retention, bytesMax: 0 } : node.retention,
     ...certificate === null ? {} : { certificate },
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },

@@ -1,6 +1,6 @@
 // The parts of a node that its reports read. They are all created before the reports are.
 
-import type { BackupDirectoryJson, BackupsJson, MemoryJson } from "@raftkv/core/api";
+import type { BackupsJson, HostJson, MemoryJson } from "@raftkv/core/api";
 import type { KvStateMachine, MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
 import type { BackupState } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
@@ -21,7 +21,7 @@ export interface ReportSources {
   readonly tokens?: Pick<ExpiringTokens, "list">;
   readonly idempotencyKeys?: Pick<KvStateMachine, "lastEarlyKeyEviction">;
   /** The state of the node's scheduled backups; null if it writes none. */
-  readonly backups: { state: BackupState; directory: BackupDirectoryJson | null } | null;
+  readonly backups: { state: BackupState; targets: Pick<HostJson, "backups" | "bucket"> } | null;
 }
 
 /** Current measurements and settings of the node's process, for metrics and status. */

@@ -77,6 +77,7 @@ export async function maybeRestoreOnMachine(
     directory: DATA_DIRECTORY,
     id: id as NodeId,
     members: parseClusterList(cluster)!,
+    dateMs: 0,
     vfs: drive.files,
   });
   return true;

@@ -37,6 +37,9 @@ export function virtualHost(
     randomBytes: (count) => prng.bytes(count),
     disk: drive.mount(process),
     network: createHostNetwork(process, network),
+    openBucket: () => {
+      throw new Error("The simulator has no bucket");
+    },
     resources: {
       collectGarbage: () => {},
       memoryLimits: () => ({ memoryBytes, heapBytes: GIB / 2 }),

@@ -1,15 +1,13 @@
-// The directory of a node's scheduled backups. It tells the backups of the node's own store from
-// others, and deletes only its own.
+// The backup files in one of a node's targets. It tells the backups of the node's own store from others,
+// and deletes only its own.
 //
 // A backup is "of a lost history" if it has the id of the node's store, but the store was rolled
 // back since and no longer has all the writes in that backup.
 
-import { join } from "node:path";
 import { DecodeError } from "@raftkv/core/codec";
 import {
   carriesStoreId,
   compareStoreHistoryWithBackup,
-  provesStoreWithoutIdLost,
   type Relation,
 } from "@raftkv/core/identity";
 import type { SnapshotPoint } from "@raftkv/core/raft";
@@ -28,28 +26,27 @@ import {
 import type { Host } from "../host/host.ts";
 import type { StoreView } from "../service/services.ts";
 import {
-  BackupGoneError,
   backupNamesWithLostMarker,
   LOST_HISTORY_MARKER_SUFFIX,
   parseScheduledBackupNames,
-  readChunks,
   readHeader,
   type ScheduledBackup,
   scheduledPath,
-  sweepDraftsAndPickNewPath,
-  withStoreStartTime,
-  writeBackup,
 } from "./files.ts";
+import { type ChainPoint, chainPointOf } from "./log_chain.ts";
+import { BackupGoneError, type BackupTarget, pathIn, type StoredFile } from "./target.ts";
 
-/** The state machine whose backups the directory holds. */
+/** The state machine whose backups the target holds. */
 export interface BackedUpStateMachine {
   readonly revision: number;
   readonly storeId: string | null;
   verifier(): StateRestorer;
 }
 
-interface BackupDirectoryOptions {
-  readonly directory: string;
+interface BackupSetOptions {
+  readonly target: BackupTarget;
+  /** The time between two scheduled backups. */
+  readonly intervalMs: number;
   readonly host: Host;
   readonly machine: BackedUpStateMachine;
   readonly contents: ContentStatus;
@@ -60,9 +57,6 @@ interface BackupDirectoryOptions {
   /** Called once for each backup file that is found to be corrupt or cannot be decoded. */
   readonly onDamaged: (error: Error) => void;
 }
-
-/** A verifier for the backups of other stores. Only the digest of such a backup is checked. */
-const ACCEPT_ALL_VERIFIER: StateRestorer = { push() {}, finish() {} };
 
 /** What a node has learned about one backup file. */
 interface BackupFileFacts {
@@ -77,14 +71,14 @@ interface BackupFileFacts {
 }
 
 /**
- * Lists, writes, verifies and deletes the scheduled backups in one directory. Its asynchronous
+ * Lists, writes, verifies and deletes the scheduled backups in one target. Its asynchronous
  * methods must be called one at a time.
  */
-export class BackupDirectory {
-  readonly #options: BackupDirectoryOptions;
+export class BackupSet {
+  readonly #options: BackupSetOptions;
   #listed: readonly ScheduledBackup[] = [];
-  /** The files that this process wrote while the store had no id. */
-  readonly #written = new Set<string>();
+  /** What the target says of each listed file, by path. */
+  #files: ReadonlyMap<string, StoredFile> = new Map();
   /** The files whose headers the node has read, by path. */
   readonly #examined = new Map<string, BackupFileFacts>();
   /**
@@ -93,10 +87,10 @@ export class BackupDirectory {
    */
   #markedLost: ReadonlySet<string> = new Set();
   readonly #damaged = new Set<string>();
-  /** The path of the backup that was most recently verified since the directory was last listed. */
+  /** The path of the backup that was most recently verified since the target was last listed. */
   #verified: string | null = null;
 
-  constructor(options: BackupDirectoryOptions) {
+  constructor(options: BackupSetOptions) {
     this.#options = options;
   }
 
@@ -111,16 +105,36 @@ export class BackupDirectory {
 
   /**
    * The backups of this store that take part in rotation, so that newer ones may replace them.
-   * Files that the node cannot read are left out. So is the oldest backup while it proves that
-   * backups without a store id belong to a lost store: once this store has passed their revision,
-   * nothing else proves that.
+   * Files that the node cannot read are left out.
    */
   get rotated(): readonly ScheduledBackup[] {
-    const { others } = this;
-    const own = this.own.filter(({ path }) => this.#examined.has(path));
-    return own.length > 0 && others.some((other) => provesStoreWithoutIdLost(own[0]!, other))
-      ? own.slice(1)
-      : own;
+    return this.own.filter(({ path }) => this.#examined.has(path));
+  }
+
+  /** Those of `own` that are not known to be damaged. */
+  get intact(): readonly ScheduledBackup[] {
+    return this.own.filter((backup) => !this.isDamaged(backup));
+  }
+
+  /** The states in those of `rotated` that are not known to be damaged, with the keys of their files. */
+  get points(): readonly (ChainPoint & Pick<StoredFile, "key"> & { readonly path: string })[] {
+    return this.rotated.flatMap((backup) => {
+      const { path, revision, takenAtMs: timeMs } = backup;
+      const { point } = this.#examined.get(path)!;
+      if (point === undefined || this.isDamaged(backup)) return [];
+      return { ...this.#files.get(path), ...chainPointOf(point, { revision, timeMs }), path };
+    });
+  }
+
+  /** Whether the newest of `points` has been verified, so that the log before it is not needed. */
+  get isNewestVerified(): boolean {
+    return this.#examined.get(this.points.at(-1)?.path ?? "")?.verifiedBytes !== undefined;
+  }
+
+  /** The newest backup of the store, if the node has no key for it. */
+  get locked(): ScheduledBackup | undefined {
+    const newest = this.#listed.findLast((backup) => this.#isOfStore(backup));
+    return this.#files.get(newest?.path ?? "")?.key === "unknown" ? newest : undefined;
   }
 
   /**
@@ -136,21 +150,23 @@ export class BackupDirectory {
     return this.#damaged.has(path);
   }
 
-  /** Lists the directory again, and reads the headers of new backup files. */
+  /** Lists the target again, and reads the headers of new backup files of the store. */
   async list(): Promise<void> {
-    const { host, directory, onProgress } = this.#options;
+    const { target, machine, onProgress } = this.#options;
+    const directory = target.location;
     this.#verified = null;
     try {
-      const names = await host.disk.list(directory) ?? [];
+      const files = await target.list("");
       onProgress();
+      const names = files.map(({ name }) => name);
+      this.#files = new Map(files.map((file) => [pathIn(directory, file.name), file]));
       const listed = parseScheduledBackupNames(names, directory);
-      for (const { path } of listed) await this.#examine(path);
-      this.#listed = listed.map((backup) =>
-        withStoreStartTime(backup, this.#examined.get(backup.path)?.point)
-      )
-        .map((backup) => this.#withRelation(backup));
+      for (const backup of listed) {
+        if (carriesStoreId(backup, machine.storeId)) await this.#examine(backup.path);
+      }
+      this.#listed = listed.map((backup) => this.#withRelation(backup));
       this.#markedLost = new Set(
-        backupNamesWithLostMarker(names).values().map((name) => join(directory, name)),
+        backupNamesWithLostMarker(names).values().map((name) => pathIn(directory, name)),
       );
     } catch (error) {
       this.#listed = [];
@@ -165,7 +181,7 @@ export class BackupDirectory {
 
   /**
    * Whether a backup that has this store's id has not yet been checked by
-   * {@linkcode BackupDirectory.compareWith}.
+   * {@linkcode BackupSet.compareWith}.
    */
   get needsComparison(): boolean {
     return this.#uncompared.length > 0;
@@ -173,7 +189,7 @@ export class BackupDirectory {
 
   /**
    * Determines for each new backup with this store's id whether the store continues its history.
-   * `store` must come from a linearizable read that began after the directory was listed.
+   * `store` must come from a linearizable read that began after the target was listed.
    */
   compareWith(store: StoreView): void {
     for (const { path, revision } of this.#uncompared) {
@@ -189,18 +205,16 @@ export class BackupDirectory {
    * disappears: the store passes the backup's revision again, and records only its recent terms.
    */
   async updateMarks(): Promise<void> {
-    const { host: { disk }, directory, onProgress } = this.#options;
+    const { target, onProgress } = this.#options;
     const lost = new Set(
       this.#listed.filter((each) => each.isOfLostHistory).map(({ path }) => path),
     );
     for (const path of lost.difference(this.#markedLost)) {
-      using mark = await disk.openWriter(path + LOST_HISTORY_MARKER_SUFFIX, "replace");
-      await mark.sync();
-      await disk.syncDirectory(directory);
+      await target.put(path + LOST_HISTORY_MARKER_SUFFIX, []);
       onProgress();
     }
     for (const path of this.#markedLost.difference(lost)) {
-      await disk.remove(path + LOST_HISTORY_MARKER_SUFFIX);
+      await target.remove(path + LOST_HISTORY_MARKER_SUFFIX);
     }
     this.#markedLost = lost;
   }
@@ -209,13 +223,13 @@ export class BackupDirectory {
    * Verifies backups, newest first, until one is intact. A file that has passed before is read
    * again only if its size has changed.
    */
-  async verifyLatest(backups: readonly ScheduledBackup[]): Promise<void> {
-    for (const backup of backups.toReversed()) {
+  async verifyLatest(): Promise<void> {
+    for (const backup of this.intact.toReversed()) {
       const examined = this.#examined.get(backup.path);
-      if (examined === undefined || this.isDamaged(backup)) continue;
+      if (examined === undefined) continue;
       // Another member may have deleted it.
-      const sizeBytes = (await this.#options.host.disk.stat(backup.path))?.sizeBytes;
-      if (sizeBytes === undefined) continue;
+      const sizeBytes = await this.#options.target.sizeBytesOf(backup.path);
+      if (sizeBytes === null) continue;
       // A file that cannot be read now must not prevent the next backup.
       const isGood = sizeBytes === examined.verifiedBytes ||
         await this.#isIntact(backup).catch(() => false);
@@ -226,43 +240,30 @@ export class BackupDirectory {
     }
   }
 
-  /**
-   * Creates the directory if it is missing, and returns a temporary path for writing the next
-   * backup.
-   */
-  newDraft(): Promise<string> {
-    return sweepDraftsAndPickNewPath(this.#options.directory, this.#options.host);
-  }
-
   /** Writes and verifies a backup, and returns its path. */
   async write(
     header: BackupHeader,
-    { storeId, slices, draft }: {
-      readonly storeId: string | null;
+    { storeId, slices }: {
+      readonly storeId: string;
       readonly slices: WithView<Iterable<Uint8Array>>;
-      readonly draft: string;
     },
   ): Promise<string> {
-    const { directory, machine, host: { disk, clock } } = this.#options;
-    const path = scheduledPath(directory, header, { storeId });
-    if (this.#markedLost.has(path)) {
-      throw new Error(
-        "Skipped: The backup would overwrite one from before the store was rolled back",
-      );
+    const { target, machine } = this.#options;
+    let path = scheduledPath(target.location, header, { storeId });
+    // No name gets two contents. The header keeps the exact time.
+    for (let { takenAtMs } = header; await target.sizeBytesOf(path) !== null;) {
+      takenAtMs += 1_000;
+      path = scheduledPath(target.location, { ...header, takenAtMs }, { storeId });
     }
-    await writeBackup(this.#paced(loadedSlices(encodeBackup(header, slices), slices.view)), {
-      disk,
+    await target.put(
       path,
-      draft,
-      verify: (written) =>
-        readBackup(this.#paced(written), { name: path, sink: machine.verifier() }),
-    });
-    if (storeId === null) this.#written.add(path);
-    this.#damaged.delete(path);
+      this.#paced(loadedSlices(encodeBackup(header, slices), slices.view)),
+      (written) => readBackup(this.#paced(written), { name: path, sink: machine.verifier() }),
+    );
     const verifiedBytes = await this.sizeBytesOf({ path });
     this.#examined.set(path, {
       point: header.point,
-      seenMs: clock.nowMs(),
+      seenMs: this.#options.host.clock.nowMs(),
       relation: "same",
       verifiedBytes,
     });
@@ -272,8 +273,8 @@ export class BackupDirectory {
   }
 
   /**
-   * Returns the backups that the node may delete, corrupt ones first and then the oldest. These are
-   * the backups in `rotated`, except the newest one that is intact. That one is read again to make
+   * Returns the backups that the node may delete, corrupt ones first, then those that share their
+   * interval with an earlier one, and then the oldest. These are the backups in `rotated`, except the newest one that is intact. That one is read again to make
    * sure, since a file may become corrupt after it was written. If none is intact, all are kept.
    *
    * The members' contents may differ without anybody knowing it yet. So if they compare their
@@ -292,7 +293,7 @@ export class BackupDirectory {
   }
 
   async #deletableAsListed(purpose: "rotation" | "space"): Promise<readonly ScheduledBackup[]> {
-    const { contents, host, directory } = this.#options;
+    const { contents, target, intervalMs } = this.#options;
     const own = this.rotated;
     const latestFirst = own.toReversed();
     const agreedFirst = contents.isCompared
@@ -304,30 +305,34 @@ export class BackupDirectory {
     if (own.every((backup) => mayStay(backup) && !this.isDamaged(backup))) return [];
     // A killed process may not have synced the directory, so a power cut could still lose the
     // newest backup. Sync before older ones are deleted.
-    await host.disk.syncDirectory(directory);
+    await target.sync();
     const latest = await this.#firstIntact(latestFirst);
     if (latest === undefined) return [];
     const agreed = await this.#firstIntact(agreedFirst);
+    const intervals = Map.groupBy(
+      own.filter((backup) => !this.isDamaged(backup)),
+      ({ takenAtMs }) => Math.floor(takenAtMs / intervalMs),
+    );
+    const firsts = new Set(intervals.values().map(([first]) => first));
     const rank = (backup: ScheduledBackup) =>
-      this.isDamaged(backup) ? 0 : backup === agreed ? 2 : 1;
+      this.isDamaged(backup) ? 0 : backup === agreed ? 3 : firsts.has(backup) ? 2 : 1;
     return own.filter((backup) => backup !== latest && !(keepsAgreed && backup === agreed))
       .sort((a, b) => rank(a) - rank(b));
   }
 
-  /** Deletes a backup that {@linkcode BackupDirectory.deletable} has returned. */
+  /** Deletes a backup that {@linkcode BackupSet.deletable} has returned. */
   async remove({ path }: ScheduledBackup): Promise<void> {
-    await this.#options.host.disk.remove(path);
+    await this.#options.target.remove(path);
     this.#listed = this.#listed.filter((backup) => backup.path !== path);
-    this.#written.delete(path);
     this.#damaged.delete(path);
     this.#options.onProgress();
   }
 
   /** Returns the size of a backup; 0 if another member has deleted it. */
   async sizeBytesOf({ path }: Pick<ScheduledBackup, "path">): Promise<number> {
-    const status = await this.#options.host.disk.stat(path);
+    const sizeBytes = await this.#options.target.sizeBytesOf(path);
     this.#options.onProgress();
-    return status?.sizeBytes ?? 0;
+    return sizeBytes ?? 0;
   }
 
   /**
@@ -348,8 +353,7 @@ export class BackupDirectory {
   }
 
   #isOfStore(backup: ScheduledBackup): boolean {
-    if (backup.isOfLostHistory) return false;
-    return this.#written.has(backup.path) || carriesStoreId(backup, this.#options.machine.storeId);
+    return !backup.isOfLostHistory && carriesStoreId(backup, this.#options.machine.storeId);
   }
 
   get #uncompared(): readonly ScheduledBackup[] {
@@ -372,15 +376,15 @@ export class BackupDirectory {
   }
 
   async #examine(path: string): Promise<void> {
-    const { host: { disk, clock }, onProgress } = this.#options;
+    const { target, host: { clock }, onProgress } = this.#options;
     if (this.#examined.get(path)?.point !== undefined) return;
     try {
-      const { point } = await readHeader(disk, path);
+      const { point } = await readHeader(target, path);
       this.#examined.set(path, { point, seenMs: clock.nowMs() });
       this.#damaged.delete(path);
     } catch (error) {
-      // The file is gone, belongs to another user, or is of a later release. The next listing tries
-      // again.
+      // The file is gone, belongs to another user, has another key, or is of a later release. The next
+      // listing tries again.
       if (!(error instanceof BackupDamagedError) || this.#examined.has(path)) return;
       this.#examined.set(path, { point: undefined, seenMs: clock.nowMs() });
       this.#onDamaged(path, error);
@@ -389,15 +393,13 @@ export class BackupDirectory {
     }
   }
 
-  async #isIntact(backup: ScheduledBackup): Promise<boolean> {
-    const { path } = backup;
-    const { host: { disk }, machine } = this.#options;
+  async #isIntact({ path }: ScheduledBackup): Promise<boolean> {
+    const { target, machine } = this.#options;
     if (path === this.#verified) return true;
     if (this.#damaged.has(path)) return false;
     try {
-      // Another store may have another state machine.
-      const sink = this.#isOfStore(backup) ? machine.verifier() : ACCEPT_ALL_VERIFIER;
-      await readBackup(this.#paced(readChunks(disk, path)), { name: path, sink });
+      if (target.isRemote && !this.#files.get(path)?.isIncomplete) return true;
+      await readBackup(this.#paced(target.get(path)), { name: path, sink: machine.verifier() });
     } catch (error) {
       if (!(error instanceof BackupDamagedError || error instanceof DecodeError)) throw error;
       this.#onDamaged(path, error);

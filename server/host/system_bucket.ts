@@ -1,0 +1,145 @@
+// The client of an S3-compatible bucket. It uses only the four requests that all providers serve alike:
+// no multipart uploads, batch deletes, conditional writes or newer checksum headers.
+
+import { AwsV4Signer } from "aws4fetch";
+import { createHash } from "node:crypto";
+import { errorMessageOf } from "@raftkv/core";
+import type { Bucket, BucketAddress, KeyedRequest } from "./bucket.ts";
+import { seal, unseal } from "./system_seal.ts";
+
+/** A response, with its whole body. */
+interface BucketResponse {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly bytes: Uint8Array;
+}
+
+const NOT_A_BUCKET = "The server does not respond as an S3 bucket: Check --backup-endpoint";
+const CHECK_CREDENTIALS =
+  "Check the access key and its rights to list, get, put and delete objects";
+
+/** What helps against each error code of S3. */
+const ADVICE_BY_CODE: Readonly<Record<string, string>> = {
+  AccessDenied: CHECK_CREDENTIALS,
+  InvalidAccessKeyId: "The provider does not know the access key",
+  SignatureDoesNotMatch: "The secret of the access key is wrong",
+  ExpiredToken: "The session token has expired",
+  NoSuchBucket: "Create the bucket, or correct --backup-url",
+  PermanentRedirect: "Check --backup-region",
+  AuthorizationHeaderMalformed: "Check --backup-region",
+  RequestTimeTooSkewed: "Correct the clock of this machine",
+};
+
+/** A bucket behind the runtime's `fetch`, and so behind the proxy and the CAs of the process. */
+export class SystemBucket implements Bucket {
+  readonly #address: BucketAddress;
+
+  constructor(address: BucketAddress) {
+    this.#address = address;
+  }
+
+  async put(name: string, bytes: Uint8Array, { key, signal }: KeyedRequest): Promise<void> {
+    const body = await seal(bytes, { name, key });
+    // Some providers check no other digest of the body.
+    const headers = { "content-md5": createHash("md5").update(body).digest("base64") };
+    const response = await this.#send("PUT", this.#pathOf(name), { body, headers, signal });
+    if (response.status !== 200 || !response.headers.has("etag")) throw failureOf(response);
+  }
+
+  async get(name: string, { key, signal }: KeyedRequest): ReturnType<Bucket["get"]> {
+    const response = await this.#send("GET", this.#pathOf(name), { signal });
+    if (response.status === 200) return await unseal(response.bytes, { name, key }) ?? "damaged";
+    if (errorCodeOf(response) === "NoSuchKey") return "missing";
+    throw failureOf(response);
+  }
+
+  async list(
+    ...[start, { after, signal }]: Parameters<Bucket["list"]>
+  ): ReturnType<Bucket["list"]> {
+    const { prefix } = this.#address;
+    const page = after === null ? "" : `&continuation-token=${encodeURIComponent(after)}`;
+    const query = `?list-type=2&prefix=${encodeURIComponent(prefix + start)}${page}`;
+    const response = await this.#send("GET", query, { signal });
+    const xml = decoder.decode(response.bytes);
+    const next = textOf(xml, "NextContinuationToken") || null;
+    const isLast = textOf(xml, "IsTruncated") === "false";
+    // Anything else, such as a web page, must not pass for an empty bucket.
+    const isWhole = xml.includes("</ListBucketResult>") && (isLast || next !== null);
+    if (response.status !== 200 || !isWhole) throw failureOf(response);
+    const objects = xml.split("<Contents>").slice(1).map((item) => ({
+      name: textOf(item, "Key").slice(prefix.length),
+      sizeBytes: Number(textOf(item, "Size")),
+      modifiedMs: Date.parse(textOf(item, "LastModified")),
+    }));
+    return { objects, next: isLast ? null : next };
+  }
+
+  async remove(name: string, { signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const response = await this.#send("DELETE", this.#pathOf(name), { signal });
+    if (response.status >= 300 && errorCodeOf(response) !== "NoSuchKey") throw failureOf(response);
+  }
+
+  #pathOf(name: string): string {
+    return `/${this.#address.prefix}${name}`;
+  }
+
+  async #send(
+    method: string,
+    path: string,
+    { body, headers = {}, signal }: {
+      readonly body?: Uint8Array;
+      readonly headers?: Record<string, string>;
+      readonly signal: AbortSignal;
+    },
+  ): Promise<BucketResponse> {
+    const { endpoint, bucket, region, credentials } = this.#address;
+    const url = `${endpoint}/${bucket}${path}`;
+    const signer = new AwsV4Signer({
+      method,
+      url,
+      headers,
+      service: "s3",
+      region,
+      ...credentials(),
+    });
+    const signed = await signer.sign();
+    try {
+      const response = await fetch(signed.url, {
+        method,
+        headers: signed.headers,
+        body: body as BodyInit ?? null,
+        redirect: "manual",
+        signal,
+      });
+      return { status: response.status, headers: response.headers, bytes: await response.bytes() };
+    } catch (error) {
+      signal.throwIfAborted();
+      const cause = errorMessageOf(error instanceof Error ? error.cause ?? error : error);
+      // The start of the message has the URL of the object, which differs for each attempt.
+      throw new Error(`Cannot reach ${endpoint}: ${cause.replace(/^.*for url \(\S*\): /s, "")}`);
+    }
+  }
+}
+
+const decoder = new TextDecoder();
+
+/** Returns the error for a response. It leaves out the provider's message, which may quote credentials. */
+function failureOf(response: BucketResponse): Error {
+  const code = errorCodeOf(response);
+  if (code === null) {
+    const advice = response.status >= 500 ? "The provider has failed" : NOT_A_BUCKET;
+    return new Error(`HTTP ${response.status}: ${advice}`);
+  }
+  const advice = Object.hasOwn(ADVICE_BY_CODE, code) ? `: ${ADVICE_BY_CODE[code]}` : "";
+  return new Error(`HTTP ${response.status} ${code}${advice}`);
+}
+
+function errorCodeOf({ bytes }: BucketResponse): string | null {
+  return /<Error[\s>].*<Code>([\w.]{1,64})<\/Code>/s.exec(decoder.decode(bytes.subarray(0, 4_096)))
+    ?.[1] ?? null;
+}
+
+/** Returns the text of the first element of a name; empty if there is none. */
+function textOf(xml: string, element: string): string {
+  return (new RegExp(`<${element}>([^<]*)<`).exec(xml)?.[1] ?? "").replaceAll("&amp;", "&");
+}

@@ -1,0 +1,256 @@
+// The start of a node that has `--restore`. It brings the data directory into the restored cluster, and
+// the ordinary start goes on from there. agreement.ts says how the members choose the one that restores.
+
+import { errorMessageOf } from "@raftkv/core";
+import { backoffDelayMs } from "@raftkv/core/backoff";
+import { KvStateMachine } from "@raftkv/core/kv";
+import type { NodeId } from "@raftkv/core/raft";
+import {
+  type Directory,
+  lockDataDirectory,
+  openStore,
+  readIdentity,
+  writeJoining,
+} from "@raftkv/storage";
+import { writeNewStore } from "@raftkv/storage/create";
+import { moveStoreAside } from "@raftkv/storage/replace";
+import { beginNewStore, markIn, restoreMarkOf } from "../../backups/new_store.ts";
+import { restoreState } from "../../backups/replay.ts";
+import { RestoreChoiceError } from "../../backups/restore_plan.ts";
+import { NODE_ID_DEFAULT } from "../../config/config.ts";
+import { ConfigError } from "../../config/config_sources.ts";
+import type { RestoreSource } from "../../config/restore_setting.ts";
+import { sleep } from "../../host/clock.ts";
+import { STARTING_NODE_HEADERS } from "../../membership/members_client.ts";
+import { requireSecretForRestoredTokens } from "../access_checks.ts";
+import type { ReplicatedMachine } from "../replicated_machine.ts";
+import { ownUrlOf, progressReporter, type StartContext } from "../start_mode.ts";
+import { decideRestore, type Offer } from "./agreement.ts";
+import { type Candidate, findCandidate, nullIfDamaged, readSurvivor } from "./local_sources.ts";
+import { type RestoredCluster, type Survey, surveyMembers } from "./survey.ts";
+
+const POLL_BACKOFF = { delayMsBase: 100, delayMsMax: 1_000 };
+/** Members that start together miss each other at first, so a wait is reported only after this time. */
+const WAIT_REPORT_DELAY_MS = 3_000;
+
+type Machine = Pick<ReplicatedMachine<unknown>, "isQuiet" | "createScratch">;
+
+/**
+ * Restores, or waits for the member that does, unless the directory comes from the same restore. It
+ * leaves the directory empty if the node has to rejoin a restored cluster that has met it before.
+ *
+ * @throws {ConfigError} if the restore is refused
+ * @throws the error of a target or a backup that cannot be read
+ */
+export async function restoreIfAsked(start: StartContext, machine: Machine): Promise<void> {
+  const { config: { restore: source, dataDirectory: path }, host: { disk: { vfs } }, port } = start;
+  if (source === undefined || path === null) return;
+  const lock = await lockDataDirectory(path, vfs);
+  try {
+    const owner = await readIdentity(path, { vfs }).catch(nullIfDamaged);
+    if (owner !== null && markIn(owner.clusterId) === restoreMarkOf(source)) return;
+    const directory = await vfs.createDirectory(path);
+    const survivor = owner && await readSurvivor(directory, { owner, isQuiet: machine.isQuiet });
+    const candidate = await findCandidate(start, { source, owner });
+    await new Restore(start, { machine, source, directory, candidate, survivor }).run();
+  } catch (error) {
+    throw error instanceof RestoreChoiceError ? new ConfigError("--restore", error.message) : error;
+  } finally {
+    lock.release();
+  }
+  if (port !== null) port.problem = undefined;
+}
+
+interface RestoreParts {
+  readonly machine: Machine;
+  readonly source: RestoreSource;
+  readonly directory: Directory;
+  readonly candidate: Candidate;
+  readonly survivor: Awaited<ReturnType<typeof readSurvivor>> | null;
+}
+
+/** Thrown to give up a restore whose conditions have changed while it was being prepared. */
+class Superseded extends Error {}
+
+/** One member's part in a restore. */
+class Restore {
+  readonly #start: StartContext;
+  readonly #parts: RestoreParts;
+  readonly #url: string;
+  readonly #offer: Offer;
+  /** The URLs at which the old store may still serve. */
+  readonly #formerUrls: readonly string[];
+
+  constructor(start: StartContext, parts: RestoreParts) {
+    const { config, credentials, host, port } = start;
+    const { candidate: { fit, index, isSound, source, members }, survivor } = parts;
+    const urlsOf = (some: readonly { url: string }[] = []) =>
+      some.map(({ url }) => credentials.secured(url));
+    const id = config.id ??
+      (config.join.length === 0 ? NODE_ID_DEFAULT : host.randomBytes(4).toHex());
+    const url = credentials.secured(ownUrlOf(start, id as NodeId));
+    const given = [
+      ...urlsOf(config.members),
+      ...config.join.map((each) => credentials.secured(each)),
+    ];
+    const former = [urlsOf(survivor?.members), urlsOf(members)];
+    // Settings that do not name the node itself are no whole list, so its former peers count too.
+    const isWhole = port === null || config.members.length > 0 || given.includes(url);
+    const peers = isWhole ? [] : former.findLast((urls) => urls.includes(url)) ?? [];
+    const list = [...new Set([url, ...given, ...peers])].sort();
+    this.#start = start;
+    this.#parts = parts;
+    this.#url = url;
+    this.#formerUrls = [...new Set(former.flat())].filter((each) => !list.includes(each));
+    const known = survivor && { clusterId: survivor.clusterId, index: survivor.index };
+    const mark = restoreMarkOf(parts.source);
+    this.#offer = {
+      mark,
+      list,
+      id,
+      fit,
+      index,
+      isSound,
+      source,
+      survivor: known,
+      isClaiming: false,
+    };
+  }
+
+  async run(): Promise<void> {
+    const { host: { clock }, signal, port, onEvent } = this.#start;
+    const startMs = clock.nowMs();
+    let reported = "";
+    for (let round = 0;; round++) {
+      const found = await this.#look();
+      if (found.kind === "restored") return await this.#join(found);
+      if (found.kind === "ready") {
+        if (this.#offer.isClaiming && await this.#restore(found.offers)) return;
+        this.#offer.isClaiming = true;
+        continue;
+      }
+      this.#offer.isClaiming = false;
+      const { error } = this.#parts.candidate;
+      const isBlocked = this.#offer.fit === "blocked";
+      const problem = found.reason + (isBlocked ? `. And then: ${errorMessageOf(error)}` : "");
+      if (port !== null) port.problem = problem;
+      if (problem !== reported && clock.nowMs() - startMs >= WAIT_REPORT_DELAY_MS) {
+        onEvent({ kind: "restore_waits", problem: reported = problem });
+      }
+      this.#publish();
+      await sleep(clock, backoffDelayMs(POLL_BACKOFF, round), signal);
+    }
+  }
+
+  #publish(): void {
+    if (this.#offer.list.length === 1) return;
+    this.#start.port!.open({ [STARTING_NODE_HEADERS.restore]: JSON.stringify(this.#offer) });
+  }
+
+  /** Asks the other members. `ready` means that this member is the one to restore. */
+  async #look(): Promise<Survey> {
+    const { source, candidate, survivor } = this.#parts;
+    this.#publish();
+    const found = await surveyMembers(this.#start, {
+      url: this.#url,
+      offer: this.#offer,
+      formerUrls: this.#formerUrls,
+      formerClusterIds: [candidate.source?.clusterId, survivor?.clusterId],
+    });
+    if (found.kind !== "ready") return found;
+    const isExplicit = source.isFile || source.momentMs !== null;
+    const step = decideRestore(found.offers, { url: this.#url, isExplicit });
+    if (step.kind === "restore") return found;
+    if (step.kind === "wait") return { kind: "wait", reason: step.reason };
+    // The others get the time to see the same offers, so that all stop with the reason.
+    const { host: { clock }, signal } = this.#start;
+    if (found.offers.size > 1) await sleep(clock, 2 * POLL_BACKOFF.delayMsMax, signal);
+    throw step.kind === "refuse" ? new RestoreChoiceError(step.reason) : candidate.error;
+  }
+
+  /** Restores the state, and returns whether that has replaced the old store. */
+  async #restore(offers: ReadonlyMap<string, Offer>): Promise<boolean> {
+    const { host, signal, onEvent } = this.#start;
+    const { machine: { createScratch }, candidate: { plan }, directory, source } = this.#parts;
+    const report = progressReporter(this.#start);
+    const { machine, last, timeMs, warnings } = await restoreState(plan!, {
+      createMachine: () => createScratch(this.#start.config),
+      async onProgress(progress) {
+        report(progress);
+        await host.scheduler.pause();
+        signal.throwIfAborted();
+      },
+    });
+    using _ = { [Symbol.dispose]: () => machine[Symbol.dispose]?.() };
+    const { revision } = machine;
+    const auth = machine instanceof KvStateMachine ? machine.auth : undefined;
+    const members = Array.from(offers, ([url, { id }]) => ({ id: id as NodeId, url }));
+    requireSecretForRestoredTokens(this.#start, { auth, members });
+    const clusterId = host.randomBytes(8).toHex() + this.#offer.mark;
+    const identity = { clusterId, nodeId: this.#offer.id as NodeId };
+    const initial = beginNewStore(machine, {
+      identity,
+      members,
+      last,
+      dateMs: host.clock.dateMs(),
+    });
+    let keptAs: string | null = null;
+    try {
+      await writeNewStore(
+        directory,
+        { ...initial, slices: this.#paced(initial.slices) },
+        async () => {
+          const found = await this.#look();
+          const isUnchanged = found.kind === "ready" &&
+            members.every(({ id, url }) => found.offers.get(url)?.id === id);
+          if (!isUnchanged) throw new Superseded();
+          keptAs = await this.#moveAside();
+        },
+      );
+    } catch (error) {
+      if (!(error instanceof Superseded)) throw error;
+      return this.#offer.isClaiming = false;
+    }
+    const fileWarnings = [
+      ...plan!.base.header.isStale
+        ? ["the backup was saved without a majority, and may lack writes"]
+        : [],
+      ...source.isFile && auth?.isUsed ? ["tokens that were revoked since are valid again"] : [],
+    ];
+    onEvent({
+      kind: "restored",
+      revision,
+      timeMs,
+      keptAs,
+      warnings: [...warnings, ...fileWarnings],
+    });
+    return true;
+  }
+
+  /** Pauses between slices, so that the port keeps responding. */
+  async *#paced(
+    slices: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  ): AsyncGenerator<Uint8Array> {
+    for await (const slice of slices) {
+      yield slice;
+      await this.#start.host.scheduler.pause();
+      this.#start.signal.throwIfAborted();
+    }
+  }
+
+  /** Takes the node's place in the restored cluster, if that has not met it yet. */
+  async #join({ clusterId, nodeId }: RestoredCluster): Promise<void> {
+    const { disk: { vfs }, randomBytes } = this.#start.host;
+    const { path } = this.#parts.directory;
+    await this.#moveAside();
+    if (nodeId === null) return;
+    await writeJoining(path, this.#offer.list.filter((url) => url !== this.#url), { vfs });
+    await (await openStore(path, { clusterId, nodeId, vfs, randomBytes, lock: { release() {} } }))
+      .close();
+  }
+
+  async #moveAside(): Promise<string | null> {
+    const suffix = `.before-${this.#start.host.clock.dateMs()}`;
+    return await moveStoreAside(this.#parts.directory, suffix) ? suffix : null;
+  }
+}

@@ -1,0 +1,118 @@
+// Asks the members of a restore what they are doing, and the former members whether the old store still
+// serves.
+
+import type { NodeId } from "@raftkv/core/raft";
+import { markIn } from "../../backups/new_store.ts";
+import {
+  type MembersClientOptions,
+  type MembersResult,
+  sendMembersRequest,
+  UNLIMITED_DNS_WAIT_OPTION,
+} from "../../membership/members_client.ts";
+import { PORTLESS_NODE_URL } from "../start_mode.ts";
+import { LIST_ADVICE, type Offer, OFFER_SCHEMA } from "./agreement.ts";
+
+const POLL_TIMEOUT_MS = 2_000;
+
+/** A running cluster that comes from the same value of `--restore`. */
+export interface RestoredCluster {
+  readonly kind: "restored";
+  readonly clusterId: string;
+  /** The id that it holds for this node; null if it has met the node before, or does not list it. */
+  readonly nodeId: NodeId | null;
+}
+
+/** What a member has found. With `ready`, all listed members wait, and the old store is down. */
+export type Survey =
+  | RestoredCluster
+  | { readonly kind: "wait"; readonly reason: string }
+  | { readonly kind: "ready"; readonly offers: ReadonlyMap<string, Offer> };
+
+/** The member that asks. */
+interface Asker {
+  readonly url: string;
+  readonly offer: Offer;
+  /** The URLs outside the list at which the old clusters had members. */
+  readonly formerUrls: readonly string[];
+  /** The clusters of the backup and of the data directory, where there are any. */
+  readonly formerClusterIds: readonly (string | undefined)[];
+}
+
+/** Asks all listed and former members once. */
+export async function surveyMembers(client: MembersClientOptions, asker: Asker): Promise<Survey> {
+  const { url: own, offer, formerUrls } = asker;
+  const request = {
+    ...client,
+    ...UNLIMITED_DNS_WAIT_OPTION,
+    timeoutMs: POLL_TIMEOUT_MS,
+    isStale: true,
+  };
+  const urls = [...offer.list, ...formerUrls].filter((url) =>
+    url !== own && url !== PORTLESS_NODE_URL
+  );
+  const results = new Map(
+    await Promise.all(
+      urls.map(async (url) => [url, await sendMembersRequest(url, request)] as const),
+    ),
+  );
+  const restored = findRestoredCluster([...results.values()], asker);
+  if (restored !== null) return restored;
+  const offers = new Map<string, Offer>();
+  for (const url of [...offer.list, ...formerUrls]) {
+    const result = results.get(url);
+    const found = url === own ? offer : offerIn(result);
+    const reason = found
+      ? null
+      : offer.list.includes(url)
+      ? explainAbsence(result!)
+      : explainRival(result, asker);
+    if (reason !== null) return { kind: "wait", reason: `${url} ${reason}` };
+    if (found && offer.list.includes(url)) offers.set(url, found);
+  }
+  return { kind: "ready", offers };
+}
+
+function findRestoredCluster(
+  results: readonly MembersResult[],
+  { url, offer }: Asker,
+): RestoredCluster | null {
+  const lists = results.flatMap((result) =>
+    result.kind === "responded" && markIn(result.list.clusterId) === offer.mark ? result.list : []
+  );
+  // A member that has just joined knows no members yet.
+  const newest = lists.filter(({ members }) => members.length > 0).sort((a, b) => a.index - b.index)
+    .at(-1);
+  if (newest === undefined) return null;
+  const self = newest.members.find((member) =>
+    member.url === url && member.incarnation === undefined
+  );
+  return { kind: "restored", clusterId: newest.clusterId, nodeId: self?.id ?? null };
+}
+
+function offerIn(result: MembersResult | undefined): Offer | undefined {
+  return result?.kind === "restoring" ? OFFER_SCHEMA.safeParse(result.offer).data : undefined;
+}
+
+/** Says why a listed member does not take part. */
+function explainAbsence(result: MembersResult): string {
+  if (result.kind === "responded") {
+    return "still serves a store: Restart it with the same --restore";
+  }
+  if (result.kind === "silent") {
+    return `does not respond (${result.reason}): Start it, or leave it out of the list. ${LIST_ADVICE}`;
+  }
+  const reason = result.kind === "refused" ? result.error.message : result.reason;
+  return `does not wait for the restore (${reason}): Restart it with the same --restore and secret`;
+}
+
+/** Says why a former member forbids the restore; null if it does not. */
+function explainRival(
+  result: MembersResult | undefined,
+  { formerClusterIds }: Asker,
+): string | null {
+  // A running node that refuses this one may be of the old store.
+  const mayServe = result?.kind === "responded"
+    ? formerClusterIds.includes(result.list.clusterId)
+    : result?.kind === "refused" && result.from !== null;
+  return mayServe ? "still serves the old store: Stop it, or remove --restore" : null;
+}
