@@ -8,9 +8,10 @@ import type { BackupTarget } from "./target.ts";
 
 /** Returns the directory and the bucket, as far as they are set. `signal` aborts requests to the bucket. */
 export function openTargets(
-  { directory = null, bucket }: Partial<Pick<BackupConfig, "directory" | "bucket">> = {},
+  config: Pick<BackupConfig, "directory" | "bucket"> | undefined,
   options: { readonly host: Host; readonly signal: AbortSignal },
 ): BackupTarget[] {
+  const { directory = null, bucket } = config ?? {};
   return [
     ...directory === null ? [] : [new DirectoryTarget(directory, options.host)],
     ...bucket === undefined ? [] : [new BucketTarget(bucket, options)],

@@ -188,7 +188,7 @@ export class ScheduledBackups {
     const { isRemote } = this.#options.target;
     await this.#backups.list();
     await this.#backups.verifyLatest();
-    if (isRemote || this.#isReviewDue) await this.#listLog();
+    if (isRemote || this.#isReviewDue || this.#lostPieces.length > 0) await this.#listLog();
     try {
       const hasNewPieces = this.#log.foreign.length !== this.#lostPieces.length;
       if (!this.#isConfirmed || this.#backups.needsComparison || hasNewPieces) {

@@ -227,7 +227,7 @@ export function cacheLargestReplies(store: Subject, count: number): void {
   const limit = LIMITS.commitAnswerRecordsMax / LIMITS.commitOperationsMax;
   const keyBytes = LIMITS.commitAnswerBytesMax / LIMITS.commitAnswerRecordsMax;
   // Revisions take their most bytes, too.
-  store.machine.bumpRevision(2 ** 52);
+  store.machine.bumpRevision(2 ** 52, (id) => id + 2 ** 52);
   const { range } = store.fill(limit, { keyBytes });
   const read = {
     kind: "range",

@@ -1,7 +1,7 @@
 // The raise of the revision with which the first leader opens a restored store.
 
 import { assert, assertEquals, assertGreater } from "@std/assert";
-import { encodeCommand, KvStateMachine, leapOfRestore, REVISION_LEAP } from "@raftkv/core/kv";
+import { encodeCommand, idAfterRestore, KvStateMachine, leapOfRestore, REVISION_LEAP } from "@raftkv/core/kv";
 import type { LogIndex, Term } from "@raftkv/core/raft";
 import type { LeaderTime } from "@raftkv/core/replica";
 import { put } from "./apply.ts";
@@ -20,7 +20,7 @@ class Leader {
     const restorer = this.machine.restorer();
     for (const slice of backup.machine.snapshot()) restorer.push(slice);
     restorer.finish();
-    this.machine.bumpRevision(leapOfRestore(this.machine.revision));
+    this.machine.bumpRevision(leapOfRestore(this.machine.revision), (id) => id);
     this.#index = backup.#index + 1_000;
   }
 
@@ -82,4 +82,17 @@ Deno.test("the revision leaps if the clocks are far behind it, and stays safe if
   const again = new Leader(ahead).maintain(Date.UTC(9999, 0));
   assertEquals(again.machine.revision, ahead.machine.revision + REVISION_LEAP);
   assert(Number.isSafeInteger(again.machine.revision) && !again.machine.isOpening);
+});
+
+Deno.test("ids rise to the date, differ by cluster where no date helps, and stay below 2^53", () => {
+  const [low, high] = ["0".repeat(32), "f".repeat(32)];
+  assertEquals(idAfterRestore(7, { dateMs: DATE_MS, clusterId: high }), DATE_MS * 1_000);
+  for (const [last, dateMs] of [[7, 0], [7, 1_000], [DATE_MS * 1_000, DATE_MS], [4e15, 9e15]] as const) {
+    const [a, b] = [low, high].map((clusterId) => idAfterRestore(last, { dateMs, clusterId }));
+    assertEquals(a, last + REVISION_LEAP);
+    assertGreater(b!, a! + REVISION_LEAP);
+  }
+  let id = idAfterRestore(7, { dateMs: 9e15, clusterId: high });
+  for (let left = 1_000; left > 0; left--) id = idAfterRestore(id, { dateMs: 9e15, clusterId: high });
+  assert(Number.isSafeInteger(id));
 });

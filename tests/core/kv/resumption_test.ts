@@ -236,7 +236,7 @@ const RAISES: Readonly<Record<string, (store: Store) => void>> = {
   "a compaction by etcd's API": (store) =>
     store.apply({ kind: "etcd_compact", revision: store.commit() }),
   "an import of revisions": (store) => store.apply({ kind: "raise_revision", revision: 500 }),
-  "a restore or a recovery": (store) => store.machine.bumpRevision(500),
+  "a restore or a recovery": (store) => store.machine.bumpRevision(500, (id) => id),
 };
 
 for (const [name, raise] of Object.entries(RAISES)) {

@@ -188,7 +188,7 @@ Deno.test("bumpRevision keeps the keys and drops the history, also in a later sn
   const log = new Log();
   for (const value of ["1", "2", "3"]) log.commit(machine, put("a", value));
   log.commit(machine, put("b", "x"));
-  machine.bumpRevision(1_000_000_000);
+  machine.bumpRevision(1_000_000_000, (id) => id);
   for (const each of [machine, restored(snapshotBytes(machine))]) {
     assertEquals([each.revision, each.compactRevision], [1_000_000_005, 1_000_000_005]);
     assertEquals([each.size, each.pastSize], [2, 0]);

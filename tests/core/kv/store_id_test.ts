@@ -31,37 +31,35 @@ Deno.test("a store id cannot be overwritten, and is cleared by a restore or a re
   const first = machine.storeId;
   log.apply(machine, { kind: "set_store_id", id: "0".repeat(16) });
   assertEquals(machine.storeId, first);
-  machine.bumpRevision(1_000);
+  machine.bumpRevision(1_000, (id) => id);
   assertEquals(restored(snapshotBytes(machine)).storeId, null);
   maintain(machine, { log, seed: 2 });
   assertNotEquals(machine.storeId ?? first, first);
 });
 
-Deno.test("from version 9 on, a restored store skips lease ids that may have been granted after its backup", () => {
-  const { resumableWatches, logHistory } = STATE_VERSIONS;
-  for (const [version, expected] of [[resumableWatches, 1], [logHistory, 1_000_000_001]] as const) {
+Deno.test("a restored store of any version skips lease ids that may have been granted after its backup", () => {
+  for (const version of [STATE_VERSIONS.resumableWatches, STATE_VERSIONS.latest]) {
     const log = new Log();
     const machine = new KvStateMachine();
     log.apply(machine, { kind: "set_version", version });
-    machine.bumpRevision(1_000);
+    machine.bumpRevision(1_000, (id) => id + 500);
     const result = log.apply(restored(snapshotBytes(machine)), {
       kind: "lease_grant",
       lease: 0,
       ttlMs: 60_000,
     });
-    assertEquals(result.kind === "lease_granted" && result.lease, expected);
+    assertEquals(result.kind === "lease_granted" && result.lease, 501);
   }
 });
 
-// Members that different releases restore or recover must get the same bytes, and the entries after
-// a snapshot must keep their meaning.
+// The entries after a snapshot must keep their meaning.
 Deno.test("loading or restoring a state keeps its version", () => {
   for (let version = 1; version <= STATE_VERSIONS.latest; version++) {
     const machine = new KvStateMachine();
     if (version > 1) new Log().apply(machine, { kind: "set_version", version });
     const loaded = restored(snapshotBytes(machine));
     assertEquals(loaded.version, version);
-    loaded.bumpRevision(1_000);
+    loaded.bumpRevision(1_000, (id) => id);
     assertEquals(restored(snapshotBytes(loaded)).version, version);
   }
 });

@@ -2,12 +2,20 @@
 
 import { assert } from "@std/assert";
 import { keyFromText, KvStateMachine, usedBytesOf } from "@raftkv/core/kv";
-import { configurationOf, type LogIndex, type NodeId, type Term } from "@raftkv/core/raft";
+import {
+  configurationOf,
+  type LogIndex,
+  type NodeId,
+  type SnapshotPoint,
+  type Term,
+} from "@raftkv/core/raft";
 import type { ContentStatus } from "@raftkv/core/replica";
 import type { NodeEvent } from "@raftkv/server";
 import { listScheduled } from "@raftkv/server/backup-files";
 import type { DataDirectorySpaceNeeds } from "../../../server/backups/disk_space.ts";
-import { ScheduledBackups } from "../../../server/backups/schedule.ts";
+import { DirectoryTarget } from "../../../server/backups/directory_target.ts";
+import { type BackedUpNode, ScheduledBackups } from "../../../server/backups/schedule.ts";
+import type { BackupConfig } from "../../../server/config/backup_settings.ts";
 import type { Disk } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import type { StoreView } from "../../../server/service/services.ts";
@@ -53,12 +61,20 @@ export class Store {
     this.#log.apply(this.machine, { kind: "compact", revision });
   }
 
+  get point(): SnapshotPoint {
+    const last = { index: this.index as LogIndex, term: 1 as Term };
+    return { last, configuration: configurationOf(MEMBERS) };
+  }
+
   capture(): Promise<StoreView> {
     if (this.failure !== null) return Promise.reject(this.failure);
     const { revision, storeId } = this.machine;
-    const last = { index: this.index as LogIndex, term: 1 as Term };
-    const point = { last, configuration: configurationOf(MEMBERS) };
-    return Promise.resolve({ point, revision, storeId, slices: this.machine.snapshot() });
+    return Promise.resolve({
+      point: this.point,
+      revision,
+      storeId,
+      slices: this.machine.snapshot(),
+    });
   }
 }
 
@@ -73,22 +89,44 @@ export class BackupSite extends TemporaryDirectory {
   store = new Store(FIRST);
   dataNeeds: DataDirectorySpaceNeeds | null = null;
 
-  /** Returns the schedule of a member of the present store. */
+  /** Returns the schedule of a member of the present store, which n1 leads. Its log does not follow. */
   start(nodeId = "n1", clusterId = "c0ffee"): ScheduledBackups {
+    const node = this.node(nodeId, clusterId);
+    const target = new DirectoryTarget(this.directory, node.host);
+    return new ScheduledBackups({ ...node, target, signal: new AbortController().signal });
+  }
+
+  /** Describes such a member. */
+  node(nodeId = "n1", clusterId = "c0ffee"): BackedUpNode & BackupConfig {
     const { store, directory, clock, disk } = this;
-    return new ScheduledBackups({
+    const unused = () => {
+      throw new Error("The log does not follow");
+    };
+    return {
       host: { ...systemHost, clock, disk },
       directory,
       intervalMs: HOUR_MS,
       keep: 3,
-      service: { nodeId, clusterId, members: () => MEMBERS },
+      clusterId,
+      service: { nodeId, members: () => MEMBERS },
       admin: store,
+      replica: {
+        role: nodeId === "n1" ? "leader" : "follower",
+        capture: () => ({ point: store.point, slices: [] }),
+        durableIndex: 0 as LogIndex,
+        status: unused,
+      },
+      store: { readEntries: unused },
+      captureOwn: unused,
+      isQuiet: unused,
+      skewMs: unused,
+      mayChange: false,
       machine: store.machine,
       contents: this.contents,
       sizeBytesMax: () => usedBytesOf(store.machine.memory),
       dataNeeds: () => this.dataNeeds,
       onEvent: (event) => this.events.push(event),
-    });
+    };
   }
 
   /** Writes a key and has the schedule save a backup, once in each of so many hours. */

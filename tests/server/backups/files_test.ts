@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { writeBackup } from "../../../server/backups/files.ts";
+import { writeBackup } from "../../../server/backups/directory_target.ts";
 import type { Disk } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";

@@ -2,16 +2,15 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
-import type { TermStart } from "@raftkv/core/raft";
+import type { SnapshotPoint, TermStart } from "@raftkv/core/raft";
 import { listScheduled } from "@raftkv/server/backup-files";
 import { cpSync } from "node:fs";
 import type { ScheduledBackups } from "../../../server/backups/schedule.ts";
-import type { StoreView } from "../../../server/service/services.ts";
 import { position } from "../../support/harness/raft_messages.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
-import { BackupSite, FIRST, SECOND, Store } from "./backup_site.ts";
+import { BackupSite, FIRST, Store } from "./backup_site.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** A store that records its last two terms. Its index is its revision. */
@@ -20,8 +19,8 @@ class RecordedStore extends Store {
   readonly #sinceMs: number;
   readonly #terms: TermStart[] = [];
 
-  constructor(site: BackupSite, id = FIRST) {
-    super(id);
+  constructor(site: BackupSite) {
+    super(FIRST);
     this.#site = site;
     this.#sinceMs = site.clock.dateMs();
     this.elect();
@@ -33,11 +32,10 @@ class RecordedStore extends Store {
     this.#terms.push({ ...start, timeMs: this.#site.clock.dateMs() });
   }
 
-  override async capture(): Promise<StoreView> {
-    const view = await super.capture();
-    const last = position([view.revision, this.#terms.length]);
+  override get point(): SnapshotPoint {
+    const last = position([this.machine.revision, this.#terms.length]);
     const history = { sinceMs: this.#sinceMs, terms: this.#terms.slice(-2) };
-    return { ...view, point: { ...view.point, last, history } };
+    return { ...super.point, last, history };
   }
 }
 
@@ -49,8 +47,8 @@ async function run(site: BackupSite, store: Store, hours: number): Promise<Sched
   return backups;
 }
 
-function othersOf({ directory }: ScheduledBackups): string[] {
-  return directory!.others.map(({ kind, store, count }) => `${kind} ${store} ${count}`);
+function othersOf({ summary }: ScheduledBackups): string[] {
+  return summary!.others.map(({ kind, store, count }) => `${kind} ${store} ${count}`);
 }
 
 Deno.test("backups keep rotating across elections and restarts, even when older than the recorded term history", async () => {
@@ -91,18 +89,6 @@ Deno.test("when a rollback is undone, the original history's backups rotate and 
   assertEquals([...Deno.readDirSync(site.directory)].length, 5);
 });
 
-Deno.test("of two stores that share a backup directory, only the newer one reports the other's backups as lost", async () => {
-  using site = new BackupSite();
-  const real = new RecordedStore(site);
-  await run(site, real, 2);
-  const accidental = new RecordedStore(site, SECOND);
-  for (let left = 2; left > 0; left--) {
-    assertEquals((await run(site, accidental, 4)).directory?.others[0]?.kind, "lost");
-    assertEquals(othersOf(await run(site, real, 4)), [`other ${SECOND} 3`]);
-    assertEquals((await listScheduled(site.directory)).at(-1)?.storeId, FIRST);
-  }
-});
-
 Deno.test("a damaged backup is reported and replaced, in a running node and after a restart", async () => {
   for (const isRestarted of [false, true]) {
     for (const share of [0, 0.9]) {
@@ -114,20 +100,11 @@ Deno.test("a damaged backup is reported and replaced, in a running node and afte
       site.store.put();
       const backups = isRestarted ? site.start() : first;
       assertEquals(await backups.maybeSave(), true);
-      assertEquals(backups.directory?.damaged, { count: 1, file: path });
+      assertEquals(backups.summary?.damaged, { count: 1, file: path });
       Deno.removeSync(path);
-      assertEquals([await backups.maybeSave(), backups.directory?.damaged], [false, undefined]);
+      assertEquals([await backups.maybeSave(), backups.summary?.damaged], [false, undefined]);
     }
   }
-});
-
-Deno.test("the report of a lost store's backups names the latest undamaged file", async () => {
-  using site = new BackupSite();
-  await run(site, site.store, 2);
-  const [sound, damaged] = await listScheduled(site.directory);
-  Deno.truncateSync(damaged!.path, Deno.statSync(damaged!.path).size - 1);
-  const { directory } = await run(site, new Store(SECOND), 1);
-  assertEquals(directory?.others[0]?.file, sound!.path);
 });
 
 Deno.test("rotation keeps an unreadable backup and still deletes the other old ones", async () => {

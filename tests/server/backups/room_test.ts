@@ -29,10 +29,10 @@ Deno.test("on a small disk, the oldest backups are deleted to fit a new one and 
   site.units = 2.5;
   const backups = site.start();
   await site.runHours(backups, 5, UNIT);
-  assertEquals([await site.revisions(), backups.directory?.shortOfRoom], [[5, 6], true]);
+  assertEquals([await site.revisions(), backups.summary?.shortOfRoom], [[5, 6], true]);
   site.units = 10;
   await site.runHours(backups, 1, UNIT);
-  assertEquals([await site.revisions(), backups.directory?.shortOfRoom], [[5, 6, 7], false]);
+  assertEquals([await site.revisions(), backups.summary?.shortOfRoom], [[5, 6, 7], false]);
 });
 
 Deno.test("a backup that cannot fit on the disk is skipped without deleting older backups", async () => {

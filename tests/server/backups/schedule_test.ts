@@ -6,6 +6,7 @@ import { ApiError } from "@raftkv/core/api";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { listScheduled } from "@raftkv/server/backup-files";
 import { readBackup } from "@raftkv/storage/backup";
+import { NodeBackups } from "../../../server/backups/node_backups.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { BackupSite, HOUR_MS, MINUTE_MS } from "./backup_site.ts";
@@ -39,7 +40,7 @@ Deno.test("members that share a backup directory write one backup per interval, 
   assertEquals([await second.maybeSave(), await first.maybeSave()], [false, true]);
   site.clock.advance(MINUTE_MS);
   assertEquals(await second.maybeSave(), false);
-  site.clock.advance(HOUR_MS);
+  site.clock.advance(HOUR_MS + MINUTE_MS);
   assertEquals([await second.maybeSave(), await first.maybeSave()], [true, false]);
 });
 
@@ -97,12 +98,20 @@ Deno.test("a leaderless or busy node skips the backup without a failure, and sto
     assertEquals([await backups.maybeSave(), backups.state.failure], [false, null]);
   }
   site.store.failure = null;
-  const saving = backups.maybeSave();
-  await backups.stop();
-  assertEquals([await saving, [...Deno.readDirSync(site.directory)], site.events], [false, [], []]);
+  const node = new NodeBackups(site.node());
+  const stopped = Promise.withResolvers<void>();
+  const { openWriter } = site.disk;
+  site.disk.openWriter = (path, mode) => {
+    stopped.resolve(node.stop());
+    return openWriter(path, mode);
+  };
+  node.start();
+  site.clock.advance(0);
+  await stopped.promise;
+  assertEquals([[...Deno.readDirSync(site.directory)], site.events], [[], []]);
 });
 
-Deno.test("a hung disk is reported as a backup failure after 30 s, delays shutdown by at most 5 s, and can recover", async () => {
+Deno.test("a hung disk is reported as a backup failure after 30 s, delays shutdown by at most 2 s, and can recover", async () => {
   for (const isStopped of [true, false]) {
     using site = new BackupSite();
     const [called, returned] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
@@ -112,7 +121,7 @@ Deno.test("a hung disk is reported as a backup failure after 30 s, delays shutdo
       await returned.promise;
       return await openWriter(path, mode);
     };
-    const backups = site.start();
+    const backups = new NodeBackups(site.node());
     backups.start();
     site.clock.advance(0);
     await called.promise;
@@ -126,7 +135,7 @@ Deno.test("a hung disk is reported as a backup failure after 30 s, delays shutdo
       await until("the backup", () => backups.state.failure === null && backups.state.last);
     }
     const stopped = backups.stop();
-    site.clock.advance(5_000);
+    site.clock.advance(2_000);
     await stopped;
     assertEquals(site.clock.timerCount, 0);
   }
@@ -150,8 +159,15 @@ Deno.test(
   heavy,
   async () => {
     await using site = new InProcessCluster({ security: "none" });
-    await site.startMember("n1", { "backup-dir": site.path("backups") });
-    await site.startMember("n2", { "backup-dir": site.files.write("a file", "") });
+    await site.startMember("n1", {
+      "backup-dir": site.path("backups"),
+      "backup-interval-ms": "1000",
+    });
+    await site.startMember("n2", {
+      "backup-dir": site.path("a file"),
+      "backup-interval-ms": "1000",
+    });
+    site.files.write("a file", "");
     const third = site.connect(await site.startMember("n3"));
     await until("n3 to hear of both", async () => {
       const { backups } = await third.status();
