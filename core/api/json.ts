@@ -553,7 +553,7 @@ export interface NodeAnswer extends ResponseOf<"node"> {
 export interface SampleJson extends TypeOf<"Sample"> {
   /** The number of milliseconds since the sample was taken. */
   readonly ageMs: number;
-  /** The rate at which the node applied revisions, which is the whole cluster's write rate. */
+  /** The rate of applied writes. Jumps of the revision and the replay at a start do not count. */
   readonly revisionsPerSecond: number;
   /** The rate of requests to this node, ignoring routes that health checks and dashboards poll. */
   readonly requestsPerSecond: number;

@@ -37,6 +37,8 @@ export class Monitor implements RequestLogHook {
   leaderChanges = 0;
   failedProposals = 0;
   streamedWatches = 0;
+  /** The writes that the node has applied since it caught up after its start. */
+  writes = 0;
   readonly onRequest: RequestLogHook["onRequest"];
   readonly #routes = new Map<string, Map<string, RouteMonitor>>();
   readonly #clock: Clock;

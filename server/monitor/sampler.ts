@@ -19,11 +19,12 @@ const UNSAMPLED_ROUTES_PATTERN =
 interface SampledMetricSources {
   readonly routes: readonly RouteMonitor[];
   readonly fsync: Histogram;
+  readonly writes: number;
 }
 
 interface CounterReading {
   readonly atMs: number;
-  readonly revision: number;
+  readonly writes: number;
   readonly requests: HistogramTotals;
   readonly fsyncs: HistogramTotals;
   /** The mean time of the syncs since the reading before. */
@@ -44,7 +45,7 @@ export class Sampler {
   }
 
   /** Reads the counters if that is due. */
-  onTime(nowMs: number, revision: number): void {
+  onTime(nowMs: number): void {
     if (nowMs < this.#dueMs) return;
     this.#dueMs = nowMs + SAMPLE_INTERVAL_MS;
     const requests = { count: 0, sumMs: 0 };
@@ -57,7 +58,7 @@ export class Sampler {
     const fsyncMs = meanDurationMsBetween(this.#readings.at(-1)?.fsyncs ?? fsyncs, fsyncs);
     this.#readings = [
       ...this.#readings.filter(({ atMs }) => atMs >= nowMs - SAMPLE_RETENTION_MS),
-      { atMs: nowMs, revision, requests, fsyncs, fsyncMs },
+      { atMs: nowMs, writes: this.#counters.writes, requests, fsyncs, fsyncMs },
     ];
   }
 
@@ -78,7 +79,7 @@ export class Sampler {
       const seconds = (end.atMs - start.atMs) / 1_000;
       return {
         ageMs: Math.round(nowMs - end.atMs),
-        revisionsPerSecond: roundToThreeDigits((end.revision - start.revision) / seconds),
+        revisionsPerSecond: roundToThreeDigits((end.writes - start.writes) / seconds),
         requestsPerSecond: roundToThreeDigits(
           (end.requests.count - start.requests.count) / seconds,
         ),

@@ -46,6 +46,7 @@ import type { ReplicatedMachine } from "./replicated_machine.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeService } from "./node_service.ts";
 import { ReportedQuota } from "./reported_quota.ts";
+import { createWriteCounter } from "./write_counter.ts";
 
 /** Describes the key-value store to the node that replicates it. */
 export function replicatedStore(
@@ -140,7 +141,7 @@ function createStoreApi(
       { close: () => direct.close() },
       createViewBudget(options, memory),
       createGarbageLimit(options.host.resources, monitor.memoryLimits),
-      { review: (nowMs) => monitor.sampler.onTime(nowMs, machine.revision) },
+      createWriteCounter(options),
     ],
   };
 }

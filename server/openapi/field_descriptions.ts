@@ -175,7 +175,7 @@ export const FIELD_DESCRIPTIONS: Readonly<Record<string, string>> = {
   "ProcessMemory.heapBytes": "The amount of V8's heap that is in use.",
   "ProcessMemory.heapBytesMax": "The size limit of V8's heap.",
   "Sample.ageMs": "The number of milliseconds since the sample was taken.",
-  "Sample.revisionsPerSecond": "The rate at which the node applied revisions, which is the whole cluster's write rate.",
+  "Sample.revisionsPerSecond": "The rate of applied writes. Jumps of the revision and the replay at a start do not count.",
   "Sample.requestsPerSecond": "The rate of requests to this node, ignoring routes that health checks and dashboards poll.",
   "Sample.requestMs": "The mean duration of the requests in `requestsPerSecond`; null if there were none.",
   "Sample.fsyncMs": "The mean time to write and sync one batch of the log; null if there was no batch.",

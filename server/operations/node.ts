@@ -55,10 +55,10 @@ export const samples = storeOperation("samples", {
   call: () => ({
     kind: "node",
     needs: { kind: "right", right: "metrics" },
-    respond: ({ host, monitor, events }) => {
+    respond: ({ host, monitor }) => {
       const nowMs = host.clock.nowMs();
       // Take a sample now if one is due, instead of waiting for the node's next periodic check.
-      monitor.sampler.onTime(nowMs, events.revision);
+      monitor.sampler.onTime(nowMs);
       const response: SamplesAnswer = { samples: monitor.sampler.samplesAt(nowMs) };
       return { json: JSON.stringify(response) };
     },

@@ -484,7 +484,7 @@ export const CLUSTER_SHAPES = {
   Sample: {
     /** The number of milliseconds since the sample was taken. */
     ageMs: "integer",
-    /** The rate at which the node applied revisions, which is the whole cluster's write rate. */
+    /** The rate of applied writes. Jumps of the revision and the replay at a start do not count. */
     revisionsPerSecond: "number",
     /** The rate of requests to this node, ignoring routes that health checks and dashboards poll. */
     requestsPerSecond: "number",

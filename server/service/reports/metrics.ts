@@ -206,6 +206,11 @@ function storeMetrics(
       "The size of keys, values and history.",
       stateBytes,
     ),
+    formatMetric(
+      "raftkv_mvcc_writes_total",
+      "Writes that the node has applied since it caught up after its start.",
+      monitor.writes,
+    ),
     formatMetric("raftkv_mvcc_current_revision", "The current revision.", store.revision),
     formatMetric(
       "raftkv_mvcc_compact_revision",

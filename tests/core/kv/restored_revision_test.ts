@@ -83,3 +83,10 @@ Deno.test("the revision leaps if the clocks are far behind it, and stays safe if
   assertEquals(again.machine.revision, ahead.machine.revision + REVISION_LEAP);
   assert(Number.isSafeInteger(again.machine.revision) && !again.machine.isOpening);
 });
+
+Deno.test("writeCount includes neither the writes of a backup nor the raise that opens its store", () => {
+  const backup = original().apply(PUT);
+  const restored = new Leader(backup).maintain(DATE_MS);
+  assertEquals([backup.machine.writeCount, restored.machine.writeCount], [2, 0]);
+  assertEquals(restored.apply(PUT).machine.writeCount, 1);
+});

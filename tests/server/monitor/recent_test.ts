@@ -39,17 +39,18 @@ Deno.test("a tentative failure does not hide a lost link from recentEvents", () 
 Deno.test("the sampler keeps five minutes of rates and excludes status requests from the request rate", () => {
   const monitor = new Monitor(systemHost);
   const { sampler } = monitor;
-  sampler.onTime(0, 1);
+  sampler.onTime(0);
+  monitor.writes += 10;
   for (const path of ["/v1/kv", "/cluster/status", "/v1/node"]) {
     const route = monitor.route("GET", path);
     route.end(route.begin(ANONYMOUS), 200);
   }
   for (const ms of [1, 3]) monitor.fsync.observe(ms);
-  for (const nowMs of [1_000, 2_000, 4_000]) sampler.onTime(nowMs, 11);
+  for (const nowMs of [1_000, 2_000, 4_000]) sampler.onTime(nowMs);
   const figures = sampler.samplesAt(4_500).map((
     each,
   ) => [each.ageMs, each.revisionsPerSecond, each.requestsPerSecond, each.fsyncMs]);
   assertEquals(figures, [[2_500, 5, 0.5, 2], [500, 0, 0, null]]);
-  for (let nowMs = 6_000; nowMs <= 900_000; nowMs += 2_000) sampler.onTime(nowMs, 11);
+  for (let nowMs = 6_000; nowMs <= 900_000; nowMs += 2_000) sampler.onTime(nowMs);
   assertEquals(sampler.samplesAt(900_000).length, 150);
 });
