@@ -10,6 +10,7 @@ import { fileURLToPath } from "node:url";
 import { assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";
 import { ServedNode } from "../support/harness/processes/served_node.ts";
+import { type Flags, InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { until } from "../support/harness/until.ts";
@@ -32,6 +33,9 @@ import { heavy } from "../support/heavy.ts";
 /** The directories of a set. The cluster gave the last member its id. */
 const MEMBERS = ["n1", "n2", "n4"];
 
+/** The events of a node that fail a test. */
+const FAILURES = ["failed", "internal_error"];
+
 /** The field and the header with the revision of the whole store. */
 const REVISIONS = ["revision", "raftkv-revision"];
 
@@ -42,8 +46,10 @@ Deno.test("the last release has recorded files of the store and of a custom stat
 
 for (const format of GOLDEN_SETS) {
   const set = new URL(`${format}/`, GOLDEN);
-  // Each set takes seconds of several processes.
-  const options = format === GOLDEN_SETS.at(-1) ? heavy : slow;
+  const isLast = format === GOLDEN_SETS.at(-1);
+  const options = isLast ? heavy : slow;
+  // A process takes longer to start than a set to check. Before a release, each set gets processes.
+  const isInProcess = !isLast;
 
   Deno.test(
     options.prefix +
@@ -51,7 +57,7 @@ for (const format of GOLDEN_SETS) {
     options,
     async () => {
       using _ports = await reservePorts(GOLDEN_PORTS[0]!);
-      await using nodes = new Nodes();
+      await using nodes = new Nodes({ isInProcess });
       const majority = [await nodes.startFrom(set, "n2"), await nodes.startFrom(set, "n4")];
       await assertAllThere(majority, { set, isNoted: () => true });
       await using client = await clientOf(majority[0]!, set);
@@ -71,7 +77,7 @@ for (const format of GOLDEN_SETS) {
     needs(BEFORE_RELEASE),
     async () => {
       using _ports = await reservePorts(GOLDEN_PORTS[0]!);
-      await using nodes = new Nodes();
+      await using nodes = new Nodes({ isInProcess: false });
       for (const member of MEMBERS) await nodes.startFrom(set, member);
       await assertAllThere(nodes.all, { set, isNoted: () => true });
       await assertEqualAndServing(nodes.all, set);
@@ -84,14 +90,14 @@ for (const format of GOLDEN_SETS) {
     options,
     async () => {
       using ports = new Ports();
-      await using nodes = new Nodes();
+      await using nodes = new Nodes({ isInProcess });
       const backup = `${nodes.directory}/backup`;
       await unpackFile(fileURLToPath(new URL("backup.gz", set)), backup);
       // The number of members does not depend on the format.
       const count = format === GOLDEN_SETS[0] ? 3 : 1;
       const urls = ports.numbers.slice(0, count).map((port) => `http://127.0.0.1:${port}`);
       const members = urls.map((url, index) => `m${index + 1}=${url}`).join(",");
-      for (const [index, url] of urls.entries()) {
+      await Promise.all(urls.map(async (url, index) => {
         const id = `m${index + 1}`;
         const dataDir = `${nodes.directory}/${id}`;
         const origin = ["--id", id, "--cluster", members];
@@ -99,8 +105,8 @@ for (const format of GOLDEN_SETS) {
         const { code, stderr } = await raftkv(args);
         assertEquals(code, 0, stderr);
         assertMatch(stderr, /^note: the last revision kept is \d+/);
-        nodes.start({ id, url, dataDir, origin });
-      }
+        await nodes.start(id, { url, flags: { id, cluster: members } });
+      }));
       // The members and the cluster are new; the revisions continue, without a history.
       const isNoted = ({ question: { path } }: Noted) =>
         !path.startsWith("/cluster/") && !path.includes("revision=");
@@ -110,30 +116,51 @@ for (const format of GOLDEN_SETS) {
   );
 }
 
-/** Nodes in processes, whose directories are removed with the test. */
-class Nodes implements AsyncDisposable {
-  readonly directory: string = Deno.makeTempDirSync({ prefix: "raftkv_" });
-  readonly all: ServedNode[] = [];
+/** A node that has been started. */
+interface Started {
+  readonly url: string;
+}
 
-  start(options: Omit<ConstructorParameters<typeof ServedNode>[0], "flags">): ServedNode {
-    const node = new ServedNode({ ...options, flags: [] });
-    this.all.push(node);
-    node.start();
-    return node;
+/** Nodes whose directories are removed with the test. */
+class Nodes implements AsyncDisposable {
+  readonly #site = new InProcessCluster({ security: "none" });
+  readonly #processes: ServedNode[] = [];
+  readonly #isInProcess: boolean;
+  readonly directory: string = this.#site.files.path;
+  readonly all: Started[] = [];
+
+  constructor({ isInProcess }: { readonly isInProcess: boolean }) {
+    this.#isInProcess = isInProcess;
+  }
+
+  /** Starts a node on the directory that has the name of its id. */
+  async start(
+    id: string,
+    { url, flags = {} }: Started & { readonly flags?: Flags },
+  ): Promise<Started> {
+    this.all.push({ url });
+    if (this.#isInProcess) {
+      await this.#site.startAt(id, { listen: new URL(url).host, ...flags });
+    } else {
+      const origin = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
+      const node = new ServedNode({ id, url, dataDir: this.#site.path(id), origin, flags: [] });
+      this.#processes.push(node);
+      node.start();
+    }
+    return { url };
   }
 
   /** Starts a member of a set from its recorded directory. */
-  async startFrom(set: URL, id: string): Promise<ServedNode> {
-    const dataDir = `${this.directory}/${id}`;
-    await unpack(fileURLToPath(new URL(id, set)), dataDir);
-    const url = `http://127.0.0.1:${GOLDEN_PORTS[Number(id.slice(1))]}`;
-    return this.start({ id, url, dataDir, origin: [] });
+  async startFrom(set: URL, id: string): Promise<Started> {
+    await unpack(fileURLToPath(new URL(id, set)), this.#site.path(id));
+    return await this.start(id, { url: `http://127.0.0.1:${GOLDEN_PORTS[Number(id.slice(1))]}` });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const node of this.all) await node[Symbol.asyncDispose]();
-    await Deno.remove(this.directory, { recursive: true });
-    assertEquals(this.all.flatMap(({ stray }) => stray), []);
+    for (const node of this.#processes) await node[Symbol.asyncDispose]();
+    await this.#site[Symbol.asyncDispose]();
+    assertEquals(this.#processes.flatMap(({ stray }) => stray), []);
+    assertEquals(this.#site.events.filter(({ kind }) => FAILURES.includes(kind)), []);
   }
 }
 
@@ -143,13 +170,13 @@ async function accessTo(set: URL): Promise<{ readonly token?: string }> {
   return existsSync(file) ? { token: await Deno.readTextFile(file) } : {};
 }
 
-async function clientOf({ url }: ServedNode, set: URL): Promise<Kv> {
+async function clientOf({ url }: Started, set: URL): Promise<Kv> {
   return connect({ endpoints: [url], discover: false, timeoutMs: 60_000, ...await accessTo(set) });
 }
 
 /** Asks every node what was asked when the set was written. */
 async function assertAllThere(
-  all: readonly ServedNode[],
+  all: readonly Started[],
   { set, isNoted, passing = [] }: {
     readonly set: URL;
     readonly isNoted: (noted: Noted) => boolean;
@@ -170,7 +197,7 @@ async function assertAllThere(
 /**
  * Checks that the holder of the lock still holds it, and that the next one gets a greater token.
  */
-async function assertLockHeld(all: readonly ServedNode[], set: URL): Promise<void> {
+async function assertLockHeld(all: readonly Started[], set: URL): Promise<void> {
   await using client = connect({ endpoints: all.map(({ url }) => url), ...await accessTo(set) });
   const held: { readonly key: string; readonly token: number } = JSON.parse(
     await Deno.readTextFile(new URL("lock.ndjson", set)),
@@ -190,7 +217,7 @@ async function assertLockHeld(all: readonly ServedNode[], set: URL): Promise<voi
 }
 
 /** Checks that all members reach the latest version, accept writes, and have the same contents. */
-async function assertEqualAndServing(all: readonly ServedNode[], set: URL): Promise<void> {
+async function assertEqualAndServing(all: readonly Started[], set: URL): Promise<void> {
   await using client = await clientOf(all[0]!, set);
   await untilLatestVersion(client);
   await assertLockHeld(all, set);
