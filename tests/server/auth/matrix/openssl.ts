@@ -100,6 +100,8 @@ function linesFor(spec: Spec, { name, by }: { name: number | string; by: number 
   const request = `openssl req -config conf -utf8 -key ${name}.key -subj '${spec.subject}'`;
   const issuer = by < 0 ? `-selfsign -keyfile ${name}.key` : `-cert ${by}.crt -keyfile ${by}.key`;
   const pss = spec.isPss ? "-sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest" : "";
+  // Large keys take seconds to make, so chains share them. Those within a chain all differ.
+  const keyFile = `../${key}_${name}.key`;
   // From OpenSSL 3.2 on, version 1 needs a flag.
   const oldest = `${request} -x509 $(openssl req -help 2>&1 | grep -o -m1 -e -x509v1)`;
   return `: >index
@@ -121,7 +123,8 @@ O=Shop
 [extensions]
 ${spec.extensions ?? ""}
 END
-openssl genpkey ${KEYS[key]} -out ${name}.key
+[ -e ${keyFile} ] || openssl genpkey ${KEYS[key]} -out ${keyFile}
+cp ${keyFile} ${name}.key
 ${
     spec.extensions === null
       ? `${oldest} ${by < 0 ? "" : `-CA ${by}.crt -CAkey ${by}.key`} -out ${name}.crt`
