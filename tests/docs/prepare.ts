@@ -77,7 +77,8 @@ const PREPARATIONS: readonly (readonly [RegExp, (ground: Ground) => Promise<Plac
     await runOrThrow(Deno.execPath(), ["eval", "--unstable-kv", program]);
   }],
   [/port: 8080/, () => Promise.resolve({ "port: 8080": "port: 0" })],
-  [/--seeds 1000/, () => Promise.resolve({ "--seeds 1000": "--seeds 2" })],
+  [/sim --seeds 1000/, () => Promise.resolve({ "--seeds 1000": "--seeds 2" })],
+  [/sim --nodes --seeds 1000/, () => Promise.resolve({ "--seeds 1000": "--seeds 1" })],
 ];
 
 /** Runs the preparations for a block or command; returns the replacements. */
