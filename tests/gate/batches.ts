@@ -18,8 +18,8 @@ const PARTS: Readonly<Record<string, number>> = {
   "tests/transport": 2,
 };
 
-/** A test file that imports this module declares system tests. */
-const NEEDS = '/support/needs.ts"';
+/** A test file declares system tests if it imports their options, or has the name of one. */
+const SYSTEM_TESTS = /\/support\/needs\.ts"|["`]\[system\] /;
 
 /** The test files of one job. */
 export interface Batch {
@@ -39,7 +39,7 @@ export interface BatchOptions {
 export function batchesOf(tree: Tree, { system, partsPerJob }: BatchOptions): Batch[] {
   const groups = Map.groupBy(
     [...tree.keys()].sort(),
-    (path) => system && tree.get(path)!.includes(NEEDS) ? path : jobNameOf(path, partsPerJob),
+    (path) => system && SYSTEM_TESTS.test(tree.get(path)!) ? path : jobNameOf(path, partsPerJob),
   );
   return Array.from(groups, ([name, files]) => ({ name, files }));
 }

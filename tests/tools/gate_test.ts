@@ -67,11 +67,13 @@ Deno.test("each test file is assigned to exactly one job, and each static check 
   const files = Array.from({ length: 50 }, (_, n) => `tests/${n % 2 ? "sim" : "a/b"}/${n}_test.ts`);
   const paths = [...files, "tests/long/a_test.ts", "tests/a/b/c.ts"];
   const tree = new Map(paths.map((path) => [path, ""]))
-    .set("tests/sim/1_test.ts", 'import { slow } from "../support/needs.ts";');
+    .set("tests/sim/1_test.ts", 'import { slow } from "../support/needs.ts";')
+    .set("tests/sim/3_test.ts", 'Deno.test("[system] a", OPTIONS_OF_ANOTHER_FILE, run);');
   for (const selection of [TEST, OK, SYSTEM]) {
     const lists = testJobs(tree, selection).map(({ env }) => env!.TEST_FILES!);
     assertEquals(lists.flatMap((list) => list.split(",")).sort(), files.sort());
     assertEquals(lists.includes("tests/sim/1_test.ts"), selection === SYSTEM);
+    assertEquals(lists.includes("tests/sim/3_test.ts"), selection === SYSTEM);
   }
   assertEquals(
     [OK, SYSTEM].flatMap(checkJobs).map(({ name }) => name).sort(),
