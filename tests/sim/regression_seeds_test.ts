@@ -2,7 +2,7 @@
 // the cause also needs a test of its own. `deno task sim` runs new seeds.
 
 import type { SimulatorName } from "../../tools/sim/simulators.ts";
-import { slow } from "../support/needs.ts";
+import { BEFORE_RELEASE, needs, slow } from "../support/needs.ts";
 import { checkSeed } from "./nodes/run_seeds.ts";
 
 // deno-fmt-ignore
@@ -18,7 +18,8 @@ const SEEDS: readonly (readonly [SimulatorName, readonly number[]])[] = [
 for (const [simulator, seeds] of SEEDS) {
   Deno.test(
     `[system] the regression seeds of the simulator "${simulator}" break no invariant`,
-    slow,
+    // A run of whole nodes takes about ten times as long. The gate runs other seeds of them.
+    simulator === "replicas" ? slow : needs(BEFORE_RELEASE),
     async () => {
       for (const seed of seeds) await checkSeed(simulator, seed);
     },
