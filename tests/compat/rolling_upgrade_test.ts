@@ -6,7 +6,7 @@ import { OLDEST_RUNNING_VERSION } from "@raftkv/core";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { Cluster } from "../support/harness/processes/cluster.ts";
 import { contentsOf } from "../process/contents.ts";
-import { MAIN, type ServedNode } from "../support/harness/processes/served_node.ts";
+import { NODE_MAIN, type ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import {
   historyOf,
@@ -54,10 +54,10 @@ async function upgrade(main: string): Promise<void> {
   const [leader, first, second] = await leaderFirst(cluster);
 
   // Each comes back by a snapshot, the first two by one of the other release.
-  await beAway(first, { cluster, main: MAIN });
+  await beAway(first, { cluster, main: NODE_MAIN });
   await first.client.moveLeader(first.id);
   await beAway(second, { cluster, main });
-  await beAway(leader, { cluster, main: MAIN });
+  await beAway(leader, { cluster, main: NODE_MAIN });
   using database = await openRemote(first.url);
   await database.set(["a"], 1, { expireIn: 3_600_000 });
   await beAway(second, { cluster, main });
@@ -65,11 +65,11 @@ async function upgrade(main: string): Promise<void> {
   await until("the old member to lead", () => second.client.moveLeader(second.id));
   await writers.more(100);
   assertLessOrEqual(await versionAt(first), LAST_RELEASE_CLUSTER_VERSION);
-  await beAway(second, { cluster, main: MAIN });
+  await beAway(second, { cluster, main: NODE_MAIN });
   await database.delete(["a"]);
   await until("the latest version", async () => await versionAt(second) === STATE_VERSIONS.latest);
   // Both the sender and the receiver of this snapshot run today's code.
-  await beAway(first, { cluster, main: MAIN });
+  await beAway(first, { cluster, main: NODE_MAIN });
 
   await assertNoWriteLost(cluster, writers);
   await second.stop();
@@ -89,7 +89,7 @@ async function upgradeHeld(main: string): Promise<void> {
   using database = await openRemote(first.url);
   await database.set(["a"], 1);
   assertEquals(await versionAt(first), LAST_RELEASE_OLDEST_VERSION);
-  const upgraded = { cluster, main: MAIN, flags: holding(STATE_VERSIONS.latest) };
+  const upgraded = { cluster, main: NODE_MAIN, flags: holding(STATE_VERSIONS.latest) };
 
   // A new follower installs a snapshot of the old version, and forwards writes to the old leader.
   await beAway(first, upgraded);

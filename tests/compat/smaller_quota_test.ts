@@ -3,7 +3,7 @@
 import { assertEquals, assertGreater, assertLess, assertStringIncludes } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { Cluster } from "../support/harness/processes/cluster.ts";
-import { MAIN } from "../support/harness/processes/served_node.ts";
+import { NODE_MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../process/raftkv.ts";
 import { needs } from "../support/needs.ts";
@@ -32,7 +32,7 @@ async function upgrade(main: string): Promise<void> {
 
   for (const node of [behind!, other!, leader]) {
     await node.stop();
-    node.main = MAIN;
+    node.main = NODE_MAIN;
     node.start(SMALL);
     await until(`${node.id} to keep its quota`, async () => {
       // A refusal must fail the test, and not only this attempt.

@@ -2,6 +2,7 @@
 
 import { pathToFileURL } from "node:url";
 import { checkJobs, type Job, testJobs } from "./jobs.ts";
+import { bundleNodes } from "./node_bundle.ts";
 import { Runner } from "./runner.ts";
 import { RUNTIME_TESTS, whyNoRuntimeTests } from "./runtime_faults.ts";
 import { readTimes, timesFileOf, writeTimes } from "./times.ts";
@@ -32,8 +33,13 @@ const jobs = [
   ...testJobs(filesForThisDeno(), selection),
 ];
 const timesFile = timesFileOf(selection);
-if (has("--measure")) writeTimes(timesFile, await runner.measure(jobs));
-else await runner.run(jobs, readTimes(timesFile));
+{
+  // Other runs start their nodes from the source, so that both forms of the program are tested.
+  const usesBundle = selection.system && !selection.ok && BEFORE_RELEASE.whyMissing !== null;
+  using _bundle = usesBundle ? await bundleNodes() : null;
+  if (has("--measure")) writeTimes(timesFile, await runner.measure(jobs));
+  else await runner.run(jobs, readTimes(timesFile));
+}
 // These tests need idle cores.
 if (has("test:endurance")) {
   for (const name of ["endurance", "lasting"] as const) {

@@ -1,7 +1,7 @@
 // A cluster of RaftKV in real processes.
 
 import { ProcessCluster } from "./process_cluster.ts";
-import { MAIN, ServedNode, type ServedNodeOptions } from "./served_node.ts";
+import { NODE_MAIN, ServedNode, type ServedNodeOptions } from "./served_node.ts";
 import { until } from "../until.ts";
 
 /** The size of a cluster, and how its nodes start. */
@@ -72,7 +72,7 @@ export class Cluster extends ProcessCluster<ServedNode> {
   }
 
   /** Starts a node that joins the others, as the replacement of `replaces` if given. */
-  join(replaces?: ServedNode, flags: readonly string[] = [], main: string = MAIN): ServedNode {
+  join(replaces?: ServedNode, flags: readonly string[] = [], main: string = NODE_MAIN): ServedNode {
     const { url } = this.network.vacantPlace(this.nodes);
     const place = replaces === undefined ? [] : ["--replaces", replaces.id];
     const origin = ["--join", this.urls.join(","), ...place];

@@ -13,6 +13,12 @@ import { until } from "../until.ts";
 /** The program of a node in a checkout. */
 export const MAIN: string = new URL("../../../../cli/main.ts", import.meta.url).href;
 
+/** The variable with the URL of a bundle of this checkout. `deno task test:system` sets it. */
+export const NODE_BUNDLE = "TEST_NODE_BUNDLE";
+
+/** The program that a `ServedNode` runs by default. */
+export const NODE_MAIN: string = Deno.env.get(NODE_BUNDLE) ?? MAIN;
+
 /** A report of a node, and its time of arrival. */
 export interface Heard {
   readonly report: NodeReport;
@@ -53,7 +59,7 @@ export class ServedNode extends NodeProcess {
 
   constructor(options: ServedNodeOptions) {
     super(options);
-    const { url, dataDir, origin, flags, runtimeFlags = [], main = MAIN } = options;
+    const { url, dataDir, origin, flags, runtimeFlags = [], main = NODE_MAIN } = options;
     this.main = main;
     this.#runtimeFlags = runtimeFlags;
     this.#passLine = options.onLine;
