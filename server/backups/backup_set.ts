@@ -33,7 +33,7 @@ import {
   type ScheduledBackup,
   scheduledPath,
 } from "./files.ts";
-import { type ChainPoint, chainPointOf } from "./log_chain.ts";
+import { chainPointOf, type StoredPoint } from "./log_chain.ts";
 import { BackupGoneError, type BackupTarget, pathIn, type StoredFile } from "./target.ts";
 
 /** The state machine whose backups the target holds. */
@@ -117,7 +117,7 @@ export class BackupSet {
   }
 
   /** The states in those of `rotated` that are not known to be damaged, with the keys of their files. */
-  get points(): readonly (ChainPoint & Pick<StoredFile, "key"> & { readonly path: string })[] {
+  get points(): readonly StoredPoint[] {
     return this.rotated.flatMap((backup) => {
       const { path, revision, takenAtMs: timeMs } = backup;
       const { point } = this.#examined.get(path)!;

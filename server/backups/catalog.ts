@@ -4,11 +4,11 @@ import type { BackupHeader } from "@raftkv/storage/backup";
 import { parseScheduledBackupNames, readHeader, type ScheduledBackup } from "./files.ts";
 import {
   chainFrom,
-  type ChainPoint,
   chainPointOf,
   type LogPiece,
   parsePieceNames,
   splitByHistory,
+  type StoredPoint,
 } from "./log_chain.ts";
 import { storesOf } from "./stores.ts";
 import type { BackupTarget } from "./target.ts";
@@ -24,9 +24,7 @@ export interface TargetListing {
 }
 
 /** A backup whose header could be read. */
-export interface Base extends ChainPoint {
-  /** Its path in the target. */
-  readonly path: string;
+export interface Base extends StoredPoint {
   /** Its header. */
   readonly header: BackupHeader;
   /** Whether a node has marked it as `.lost`. */

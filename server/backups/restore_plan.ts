@@ -88,7 +88,7 @@ export function planRestore(history: History, momentMs: number | null): RestoreP
   const reaching = chain.findIndex(({ timeMs }) => timeMs > untilMs);
   const pieces = reaching < 0 ? chain : chain.slice(0, reaching + 1);
   const plan = base && { history, base, pieces, momentMs: untilMs };
-  if (plan && reaching >= 0) return plan;
+  if (plan && untilMs <= Math.max(base.timeMs, pieces.at(-1)?.timeMs ?? 0)) return plan;
 
   const end: ChainPoint | undefined = chain.at(-1) ?? base;
   const isLater = (point: ChainPoint) => point.index > (end?.index ?? 0);

@@ -7,6 +7,7 @@ import {
   type LogPiece,
   parsePieceNames,
   splitByHistory,
+  type StoredPoint,
 } from "./log_chain.ts";
 import type { BackupTarget } from "./target.ts";
 
@@ -22,7 +23,7 @@ export class StoredLog {
   /** The pieces that are proved to be of the node's history, in the order of their first entries. */
   #own: LogPiece[] = [];
   /** The intact backups of that history, newest first. */
-  #bases: readonly ChainPoint[] = [];
+  #bases: readonly StoredPoint[] = [];
   /** The pieces of the same store that are proved to be of another history. */
   foreign: readonly LogPiece[] = [];
 
@@ -32,7 +33,7 @@ export class StoredLog {
   }
 
   /** The newest state that a restore reaches; null if there is no backup of the node's history. */
-  get end(): ChainPoint | null {
+  get end(): StoredPoint | null {
     const [base] = this.#bases;
     return base === undefined ? null : chainFrom(base, this.#own).at(-1) ?? base;
   }
@@ -54,7 +55,7 @@ export class StoredLog {
   }
 
   /** Sorts the pieces by history. `present` is the node's state, and `bases` are the intact backups. */
-  update(present: ChainPoint, bases: readonly ChainPoint[]): void {
+  update(present: ChainPoint, bases: readonly StoredPoint[]): void {
     const pieces = this.#listed;
     const { own, foreign } = splitByHistory(present, [...bases, ...pieces]);
     this.#bases = bases.filter((base) => own.has(base)).sort((a, b) => b.index - a.index);

@@ -80,6 +80,7 @@ class Restore {
   readonly #offer: Offer;
   /** The URLs at which the old store may still serve. */
   readonly #formerUrls: readonly string[];
+  readonly #hasWholeList: boolean;
 
   constructor(start: StartContext, parts: RestoreParts) {
     const { config, credentials, host, port } = start;
@@ -101,7 +102,8 @@ class Restore {
     this.#start = start;
     this.#parts = parts;
     this.#url = url;
-    this.#formerUrls = [...new Set(former.flat())].filter((each) => !list.includes(each));
+    this.#formerUrls = former.flat();
+    this.#hasWholeList = isWhole;
     const known = survivor && { clusterId: survivor.clusterId, index: survivor.index };
     const mark = restoreMarkOf(parts.source);
     this.#offer = {
@@ -130,6 +132,10 @@ class Restore {
         continue;
       }
       this.#offer.isClaiming = false;
+      if (found.kind === "longer_list") {
+        this.#offer.list = found.list;
+        continue;
+      }
       const { error } = this.#parts.candidate;
       const isBlocked = this.#offer.fit === "blocked";
       const problem = found.reason + (isBlocked ? `. And then: ${errorMessageOf(error)}` : "");
@@ -154,6 +160,7 @@ class Restore {
     const found = await surveyMembers(this.#start, {
       url: this.#url,
       offer: this.#offer,
+      hasWholeList: this.#hasWholeList,
       formerUrls: this.#formerUrls,
       formerClusterIds: [candidate.source?.clusterId, survivor?.clusterId],
     });
