@@ -1,6 +1,6 @@
 // What a target can restore: the histories of its stores, and the moments of each. It only reads.
 
-import type { BackupHeader } from "@raftkv/storage/backup";
+import { BackupDamagedError, type BackupHeader } from "@raftkv/storage/backup";
 import { parseScheduledBackupNames, readHeader, type ScheduledBackup } from "./files.ts";
 import {
   chainFrom,
@@ -11,7 +11,7 @@ import {
   type StoredPoint,
 } from "./log_chain.ts";
 import { storesOf } from "./stores.ts";
-import type { BackupTarget } from "./target.ts";
+import { type BackupTarget, pathIn } from "./target.ts";
 
 /** The files of a target, by their names alone. */
 export interface TargetListing {
@@ -19,6 +19,8 @@ export interface TargetListing {
   readonly target: BackupTarget;
   /** Its backups, in the order of their revisions. */
   readonly backups: readonly ScheduledBackup[];
+  /** The paths of the backups of which a part is missing. */
+  readonly incomplete: ReadonlySet<string>;
   /** The pieces of its log, in the order of their first entries. */
   readonly pieces: readonly LogPiece[];
 }
@@ -49,12 +51,18 @@ export interface History {
 export async function listTarget(target: BackupTarget): Promise<TargetListing> {
   // The log comes first, so that the backup before each listed piece is listed too.
   const pieces = parsePieceNames(await target.list("log/"), target.location);
-  const names = (await target.list("")).map(({ name }) => name);
-  return { target, backups: parseScheduledBackupNames(names, target.location), pieces };
+  const files = await target.list("");
+  const backups = parseScheduledBackupNames(files.map(({ name }) => name), target.location);
+  const incomplete = files.filter((file) => file.isIncomplete).map(({ name }) =>
+    pathIn(target.location, name)
+  );
+  return { target, backups, incomplete: new Set(incomplete), pieces };
 }
 
 /** Returns the names of the stores in a listing, without those of their histories. */
-export function storeNamesIn({ backups, pieces }: TargetListing): string[] {
+export function storeNamesIn(
+  { backups, pieces }: Pick<TargetListing, "backups" | "pieces">,
+): string[] {
   const names = storesOf(backups).map(({ name, latest }) => latest.storeId ?? name);
   return [...new Set([...names, ...pieces.map(({ storeId }) => storeId)])];
 }
@@ -73,6 +81,11 @@ export async function readHistories(listing: TargetListing, name: string): Promi
   const bases: Base[] = [];
   const unreadable: History["unreadable"][number][] = [];
   for (const backup of backups) {
+    if (listing.incomplete.has(backup.path)) {
+      const damage = { file: backup.path, offsetBytes: 0, reason: "One of its objects is missing" };
+      unreadable.push({ ...backup, error: new BackupDamagedError(damage) });
+      continue;
+    }
     await readHeader(target, backup.path).then(
       (header) => bases.push({ ...backup, ...baseOf(backup.path, header) }),
       (error) => unreadable.push({ ...backup, error }),

@@ -171,9 +171,11 @@ export class ScheduledBackups {
   }
 
   async #check(): Promise<boolean> {
-    const { target, machine, host: { clock } } = this.#options;
+    const { target, machine, replica, host: { clock } } = this.#options;
     // A backup without the id of its store could never be attributed to that store.
     if (machine.storeId === null) return false;
+    // Without a leader, nothing would come of a listing but its cost.
+    if (target.isRemote && replica.status().leaderId === null) return false;
     if (this.#isUnchanged) this.#sinceMs = this.#unchangedAtMs = clock.dateMs();
     const mayRest = target.isRemote && this.#isConfirmed && this.#failures.schedule === null &&
       !this.#backups.needsComparison && !this.#isReviewDue && !this.#isDue;

@@ -91,6 +91,8 @@ function describeProblem(event: NodeEvent, wording: FlagRewriter): string | null
       return `Cannot save a backup: ${event.reason}`;
     case "restore_waits":
       return `The node waits to restore: ${event.problem}`;
+    case "restored":
+      return event.warnings.length === 0 ? null : `After the restore: ${event.warnings.join("; ")}`;
     case "damaged":
       return "The disk has returned damaged data, which the node fetches from other members: check the disk";
     case "contents_differ": {

@@ -73,7 +73,8 @@ export function isTentativeFailure(report: NodeReport): boolean {
 export function levelOf(report: NodeReport, tentativeLevel: LogLevel): LogLevel {
   if (isTentativeFailure(report)) return tentativeLevel;
   const isForced = report.event === "leader_lost" && FORCED_STEP_DOWNS.has(report.reason);
-  return isForced ? "warn" : LEVEL_BY_EVENT[report.event];
+  const hasWarnings = report.event === "restored" && report.warnings.length > 0;
+  return isForced || hasWarnings ? "warn" : LEVEL_BY_EVENT[report.event];
 }
 
 /** The reasons for which a leader steps down that show a fault. */

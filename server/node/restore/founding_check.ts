@@ -50,7 +50,7 @@ async function findRefusal(start: StartContext): Promise<Error | null> {
     }
     const hasData = ({ revision }: { revision: number }) => revision > EMPTY_STORE_REVISION;
     const [backups, pieces] = [listing.backups.filter(hasData), listing.pieces.filter(hasData)];
-    const stores = storeNamesIn({ target, backups, pieces });
+    const stores = storeNamesIn({ backups, pieces });
     if (stores.length === 0) continue;
     const [which, store] = stores.length === 1
       ? [`the store ${stores[0]}`, stores[0]]

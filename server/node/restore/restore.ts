@@ -218,19 +218,21 @@ class Restore {
       if (!(error instanceof Superseded)) throw error;
       return this.#offer.isClaiming = false;
     }
-    const fileWarnings = [
+    // Only the backups that this member has read tell it which tokens were revoked.
+    const mayLackRevocations = source.isFile ||
+      offers.values().some(({ index, survivor }) =>
+        Math.max(index, survivor?.index ?? 0) > this.#offer.index
+      );
+    const all = [
+      ...warnings,
       ...plan!.base.header.isStale
         ? ["the backup was saved without a majority, and may lack writes"]
         : [],
-      ...source.isFile && auth?.isUsed ? ["tokens that were revoked since are valid again"] : [],
+      ...mayLackRevocations && auth?.tokens().length
+        ? ["tokens that were revoked since may be valid again: check raftkv token list"]
+        : [],
     ];
-    onEvent({
-      kind: "restored",
-      revision,
-      timeMs,
-      keptAs,
-      warnings: [...warnings, ...fileWarnings],
-    });
+    onEvent({ kind: "restored", revision, timeMs, keptAs, warnings: all });
     return true;
   }
 

@@ -198,7 +198,10 @@ export class Lab {
   }
 
   /** Returns a client of some machines. */
-  client(boxes: readonly Box[] = [this.one], token?: string): ConnectedClient {
+  client(
+    boxes: readonly Box[] = [this.one],
+    token: string | undefined = undefined,
+  ): ConnectedClient {
     const { world, network } = this;
     const process = new Process(world, "10.1.1.1");
     const endpoints = boxes.map(({ url }) => url);

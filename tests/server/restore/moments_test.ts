@@ -210,3 +210,26 @@ Deno.test(
     assertEquals(await count(), 31);
   }),
 );
+
+Deno.test(
+  "a restore over a later store warns that its revoked tokens may be valid again",
+  inLab(async (lab) => {
+    const settings = { ...IN_BUCKET, ROOT_TOKEN };
+    const store = await lab.found([lab.one], settings);
+    await lab.client([lab.one], ROOT_TOKEN).auth.createToken("admin", { roles: ["root"] });
+    await lab.one.stop();
+    const warnings = [];
+    for (let left = 2; left > 0; left--) {
+      const kv = await lab.run([lab.one], {
+        ...settings,
+        RESTORE: `${store}@${await lab.moment()}`,
+      });
+      warnings.push(lab.one.events.find((event) => event.kind === "restored")!.warnings.join());
+      await kv.auth.revokeToken("admin");
+    }
+    assertEquals(warnings, [
+      "",
+      "tokens that were revoked since may be valid again: check raftkv token list",
+    ]);
+  }),
+);
