@@ -136,6 +136,7 @@ const FILLING = `
   const [first] = await Promise.all([1, 2].map(() => RaftKV.openKv(options("loud-shared"))));
   await fill((key) => first.set([key], value));
   Deno.writeTextFileSync("a-file", "");
+  await (await RaftKV.open(options("loud-backup"))).close();
   await RaftKV.open({ ...options("loud-backup"), backupDir: "a-file", backupIntervalMs: 1_000 });
   setInterval(() => {}, 1_000);
 `;
