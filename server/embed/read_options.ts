@@ -245,5 +245,7 @@ function isRecord(value: unknown): value is object {
 }
 
 function inspectValue(value: unknown): string {
-  return withoutUrlPassword(Deno.inspect(value, { breakLength: Infinity }));
+  return withoutUrlPassword(
+    Deno.inspect(value instanceof URL ? value.href : value, { breakLength: Infinity }),
+  );
 }

@@ -1,25 +1,31 @@
 // Keeps an empty node from founding a store beside the backups of another. Its clients would otherwise
 // take an empty store for their data.
 
-import { listTarget, storeNamesIn } from "../../backups/catalog.ts";
+import { KvStateMachine } from "@raftkv/core/kv";
+import { listTarget, storeNamesIn, type TargetListing } from "../../backups/catalog.ts";
 import { openTargets } from "../../backups/open_targets.ts";
+import { restoreState } from "../../backups/replay.ts";
+import { findHistory, planRestore } from "../../backups/restore_plan.ts";
 import { describeTargetFailure } from "../../backups/target.ts";
 import { ConfigError } from "../../config/config_sources.ts";
+import { sleep } from "../../host/clock.ts";
 import { askLocalMemberList } from "../../membership/members_client.ts";
 import type { StartContext } from "../start_mode.ts";
 
-/** The revision of a store to which nothing was written. */
+/** The revision of a store to which nothing was written. Enabling authentication adds one. */
 const EMPTY_STORE_REVISION = 1;
 const MEMBER_PROBE_TIMEOUT_MS = 1_000;
+/** The time in which members that heal ask this node again. */
+const HEAL_POLL_MS_MAX = 3_000;
 
 /**
  * Checks a node that is about to found a store.
  *
- * @throws {ConfigError} if a target has a store with data, or the node was told to restore one
- * @throws {Error} if a target cannot be read
+ * @throws {ConfigError} if a target has a store with data
+ * @throws {Error} if a target cannot be read, or the node was told to restore
  */
 export async function checkMayFoundStore(start: StartContext): Promise<void> {
-  const { config } = start;
+  const { config, host: { clock }, signal } = start;
   if (config.restore !== undefined) {
     throw new Error(
       "Cannot start: The members of the restored store have lost their data meanwhile",
@@ -31,15 +37,18 @@ export async function checkMayFoundStore(start: StartContext): Promise<void> {
   const request = { ...start, timeoutMs: MEMBER_PROBE_TIMEOUT_MS };
   const others = config.members.filter(({ url }) => url !== config.url);
   const answers = await Promise.all(others.map(({ url }) => askLocalMemberList(url, request)));
-  if (!answers.some((answer) => answer !== null && answer.index > 0)) throw refusal;
+  if (answers.some((answer) => answer !== null && answer.index > 0)) return;
+  // The others get the time to see that this node is empty, so that all stop with the reason.
+  if (config.heals === true && others.length > 0) await sleep(clock, HEAL_POLL_MS_MAX, signal);
+  throw refusal;
 }
 
 async function findRefusal(start: StartContext): Promise<Error | null> {
   for (const target of openTargets(start.config.backups, start)) {
     const flag = target.isRemote ? "--backup-url" : "--backup-dir";
-    let listing;
+    let stores;
     try {
-      listing = await listTarget(target);
+      stores = await storesWithDataIn(await listTarget(target));
     } catch (cause) {
       start.signal.throwIfAborted();
       return new Error(
@@ -48,9 +57,6 @@ async function findRefusal(start: StartContext): Promise<Error | null> {
         { cause },
       );
     }
-    const hasData = ({ revision }: { revision: number }) => revision > EMPTY_STORE_REVISION;
-    const [backups, pieces] = [listing.backups.filter(hasData), listing.pieces.filter(hasData)];
-    const stores = storeNamesIn({ backups, pieces });
     if (stores.length === 0) continue;
     const [which, store] = stores.length === 1
       ? [`the store ${stores[0]}`, stores[0]]
@@ -63,4 +69,29 @@ async function findRefusal(start: StartContext): Promise<Error | null> {
     );
   }
   return null;
+}
+
+async function storesWithDataIn(listing: TargetListing): Promise<string[]> {
+  const storesAbove = (least: number) => {
+    const isAbove = ({ revision }: { readonly revision: number }) => revision > least;
+    return storeNamesIn({
+      backups: listing.backups.filter(isAbove),
+      pieces: listing.pieces.filter(isAbove),
+    });
+  };
+  const written = storesAbove(EMPTY_STORE_REVISION + 1);
+  for (const store of storesAbove(EMPTY_STORE_REVISION)) {
+    // A store that cannot be read counts as one with data.
+    if (!written.includes(store) && await hasKeys(listing, store).catch(() => true)) {
+      written.push(store);
+    }
+  }
+  return written;
+}
+
+async function hasKeys(listing: TargetListing, store: string): Promise<boolean> {
+  const plan = planRestore((await findHistory(listing, store))!, null);
+  const options = { createMachine: () => new KvStateMachine(), onProgress() {} };
+  using machine = (await restoreState(plan, options)).machine;
+  return machine.size > 0 || !machine.auth.isUsed;
 }

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { ConfigError } from "@raftkv/server";
-import { contentsOf, IN_BUCKET, IN_DIRECTORY, inLab } from "./lab.ts";
+import { contentsOf, IN_BUCKET, IN_DIRECTORY, inLab, ROOT_TOKEN } from "./lab.ts";
 
 Deno.test(
   "no node founds a store beside the backups of another, also with --heal on",
@@ -11,9 +11,7 @@ Deno.test(
     for (const HEAL of ["off", "on"]) {
       for (const box of lab.trio) box.wipe();
       lab.startAll(lab.trio, { ...IN_BUCKET, HEAL });
-      await lab.until(() => lab.trio.some(({ error }) => error));
-      await lab.world.sleep(10_000);
-      const refusal = lab.trio.find(({ error }) => error)!.error!;
+      const refusal = await lab.refusalOf(lab.trio);
       assertMatch(
         refusal,
         new RegExp(`To restore, .* --restore set to ${store}\\. To begin empty on purpose`),
@@ -54,7 +52,7 @@ Deno.test(
 Deno.test(
   "a missing directory and the backups of an empty store do not keep a node from founding one",
   inLab(async (lab) => {
-    const both = { ...IN_BUCKET, ...IN_DIRECTORY };
+    const both = { ...IN_BUCKET, ...IN_DIRECTORY, ROOT_TOKEN };
     await lab.run([lab.one], both);
     await lab.untilUploaded();
     assertEquals(lab.one.events.filter(({ kind }) => kind === "backup_saved").length, 2);
