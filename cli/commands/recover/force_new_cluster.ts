@@ -6,6 +6,7 @@ import { KvStateMachine } from "@raftkv/core/kv";
 import { hasName, type Member, type NodeId } from "@raftkv/core/raft";
 import { parseNodeId, parseNodeUrl, recoveredMembers } from "@raftkv/server";
 import { markIn } from "@raftkv/server/backup-files";
+import { writeHadPeers } from "@raftkv/storage";
 import { type DirectoryReport, inspectDirectory } from "@raftkv/storage/inspect";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { confirm } from "../../terminal/confirm.ts";
@@ -39,12 +40,12 @@ export async function forceNewCluster(
     rebuild: async (store, before) => {
       // The mark tells a `--restore` that is still set that it has been done.
       const clusterId = crypto.getRandomValues(new Uint8Array(8)).toHex() +
-        markIn(before.clusterId);
-      const member = memberWithResolvedUrl(
-        { ...settings, id },
-        recoveredMembers(store.recovered) ?? [],
-      );
+        markIn(before.clusterId).padEnd(16, "0");
+      const members = recoveredMembers(store.recovered) ?? [];
+      const member = memberWithResolvedUrl({ ...settings, id }, members);
       rebuilt = await buildInitialDataFromStorage(store, { clusterId, member, nowMs });
+      // The new log shows no peers, and the survivor may keep `--join` in its settings.
+      if (members.length > 1) await writeHadPeers(directory);
       return rebuilt.initialData;
     },
   });
@@ -139,7 +140,7 @@ async function printRecoveryResult(
     json: {
       clusterIdBefore: before,
       ...identity,
-      revision: machine.revision,
+      revision: lastRevision,
       lastRevisionKept: lastRevision,
       keys: machine.size,
       trace: { index: trace.index, term: trace.term, timeMs: trace.timeMs },
@@ -147,7 +148,7 @@ async function printRecoveryResult(
     },
     text: [
       `node ${identity.nodeId} is the only voter of the new cluster ${identity.clusterId}`,
-      `${countWithNoun(machine.size, "key")} at revision ${machine.revision}; recorded in entry ` +
+      `${countWithNoun(machine.size, "key")}; recorded in entry ` +
       `${trace.index} of term ${trace.term}`,
       `the last revision kept is ${lastRevision}; later writes may be gone, even acknowledged ones`,
       "keep the other old members stopped until their data is moved aside: new clients that reach " +

@@ -78,8 +78,7 @@ Deno.test("recover --force-new-cluster makes a single-node cluster with all the 
     assertEquals([code, stderr], [0, ""]);
     const told = JSON.parse(stdout);
     assertEquals([told.keys, told.clusterIdBefore], [20, "old"]);
-    // Others of the old cluster may have come further.
-    assertEquals(told.revision, 21 + 1_000_000_000);
+    assertEquals([told.revision, told.lastRevisionKept], [21, 21]);
     assertEquals(told.kept, before.map((name) => `${name}.before-${told.clusterId}`));
     assert(told.kept.every((name: string) => namesIn(data).includes(name)));
 
@@ -92,10 +91,12 @@ Deno.test("recover --force-new-cluster makes a single-node cluster with all the 
     assertEquals(trace.content.members.map((member: { url: string }) => member.url), [url]);
 
     await using site = new InProcessCluster({ security: "none" });
-    const node = await site.start({ id: "n2", listen: `127.0.0.1:${port}`, data });
+    // A survivor may keep the --join with which it once entered the old cluster.
+    const node = await site.start({ listen: `127.0.0.1:${port}`, data, join: site.url("gone") });
     const client = site.connect({ url });
     for (let at = 1; at <= 20; at++) assertEquals((await client.get(`k${at}`))?.value, `v${at}`);
-    await client.put("after", 1);
+    // Others of the old cluster may have come further.
+    assert((await client.put("after", 1)).revision > 21 + 1_000_000_000);
     const { clusterId, nodes } = await client.status();
     assertEquals([clusterId, nodes.map(({ id }) => id)], [told.clusterId, ["n2"]]);
     await client.close();
@@ -116,6 +117,7 @@ Deno.test("recover on a terminal warns of lost writes and requires typing the me
     const agreed = await raftkv(lineFor(data), { isTerminal: true, stdin: "n2\nmore" });
     assertEquals(agreed.code, 0);
     assertMatch(agreed.stdout, /^node n2 is the only voter of the new cluster [0-9a-f]{32}\n/);
+    assertEquals(agreed.stdout.match(/revision\D*\d+/g), ["revision kept is 21"]);
   }));
 
 Deno.test("recover exits 2 and changes nothing without a terminal or --yes, or with invalid flags", () =>
