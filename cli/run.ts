@@ -10,6 +10,7 @@ import {
   splitOffCommandName,
   unquotedTimeWarning,
 } from "./parse/arguments.ts";
+import { refuseBucketsAsPaths } from "./parse/bucket_urls.ts";
 import { splitAtDashes } from "./parse/dashes.ts";
 import { ignoredHttpAddrFlagWarning } from "./parse/foreign_habits.ts";
 import type { Invocation, LeafCommand } from "./command.ts";
@@ -105,6 +106,7 @@ async function dispatch(
   try {
     parsed = await parseLine(found, rest);
     command = checkArity(found, parsed.positionals);
+    await refuseBucketsAsPaths(command, parsed);
     refuseMistakenVariables(context);
   } catch (error) {
     if (found.command.subcommands !== undefined) throw error;

@@ -19,10 +19,10 @@ export const rollbackCommand: Command = defineCommand({
     },
     {
       name: "from",
-      value: "FILE|DIR",
-      summary: "take the keys from a backup, or from a directory of scheduled backups",
+      value: "FILE|TARGET",
+      summary: "take the keys from a backup, or from those in a directory or an s3:// URL",
     },
-    { name: "store", value: "ID", summary: "with --from DIR: read the backups of this store" },
+    { name: "store", value: "ID", summary: "with --from TARGET: read the backups of this store" },
     { name: "all", summary: "roll back all keys, instead of a PREFIX" },
     {
       name: "include-leased",

@@ -4,12 +4,25 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { requestEach, timeoutMsOf } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
+const TARGET_HELP =
+  "TARGET is the --backup-dir of a node, or its --backup-url s3://BUCKET/PREFIX. " +
+  "The other settings of a bucket come from the same RAFTKV_BACKUP_* variables as for a node.";
+
+const DEFAULT_TARGET_HELP = "TARGET defaults to RAFTKV_BACKUP_DIR, or else to RAFTKV_BACKUP_URL.";
+
+const MOMENT_FLAG = {
+  name: "store",
+  value: "STORE[@MOMENT]",
+  summary: "with TARGET: as for --restore (default: the latest state of the only store)",
+} as const;
+
 /** Saves, inspects and restores backups, and lets nodes write snapshots. */
 export const snapshotCommand: Command = {
   name: "snapshot",
   summary: "Back up and restore the whole store",
   details: [
-    "For backups on a schedule, start the nodes with --backup-dir. A corrupt backup is refused with exit code 5.",
+    "For backups on a schedule, start the nodes with --backup-dir or --backup-url. To restore, " +
+    "start all of them with --restore (RAFTKV_RESTORE). A corrupt backup is refused with exit code 5.",
   ],
   subcommands: [
     defineCommand({
@@ -38,52 +51,63 @@ export const snapshotCommand: Command = {
     }),
     defineCommand({
       name: "list",
-      summary: "List the scheduled backups in a directory",
-      usage: "[DIR]",
+      summary: "List the stores, moments and backups in a directory or bucket",
+      usage: "[TARGET]",
       arity: [0, 1],
       flags: [
         { name: "store", value: "ID", summary: "list only the backups of this store" },
         { name: "latest", summary: "print only the path of the latest intact backup" },
       ],
       details: [
-        "--latest skips and reports corrupt files. If DIR has the backups of several stores, it " +
-        "names them and fails: choose one with --store. DIR defaults to RAFTKV_BACKUP_DIR.",
+        "Each moment between FROM and TO can be restored, with RAFTKV_RESTORE=STORE@MOMENT. This " +
+        "reads only names and headers: snapshot inspect proves a moment.",
+        "--latest skips and reports corrupt files. If TARGET has the backups of several stores, it " +
+        "names them and fails: choose one with --store.",
+        `${TARGET_HELP} ${DEFAULT_TARGET_HELP}`,
       ],
       examples: [{
-        line: "raftkv snapshot list /var/lib/raftkv-backups --latest",
-        meaning: "Find the backup to restore",
+        line: "raftkv snapshot list /var/lib/raftkv-backups",
+        meaning: "Find the store and the moment to restore",
       }],
       job: "print",
-      run: async (invocation, directory) =>
-        (await import("./snapshot/list.ts")).list(invocation, directory),
+      run: async (invocation, target) =>
+        (await import("./snapshot/list.ts")).list(invocation, target),
     }),
     defineCommand({
       name: "remove",
-      summary: "Delete the scheduled backups of an earlier store",
-      usage: "[DIR]",
+      summary: "Delete the backups and the log of an earlier store",
+      usage: "[TARGET]",
       arity: [0, 1],
       flags: [
-        { name: "store", value: "ID", summary: "store id, as shown by snapshot list or health" },
-        { name: "force", summary: "delete them even if no later backup is in DIR" },
+        { name: "store", value: "ID", summary: "store, as shown by snapshot list or health" },
+        { name: "force", summary: "delete them even if no later backup is in TARGET" },
         { name: "yes", summary: "do not ask for confirmation" },
       ],
       details: [
-        "A node deletes only the backups of its own store. Run this on each machine that has " +
-        "backups of an earlier store. DIR defaults to RAFTKV_BACKUP_DIR.",
+        "A node deletes only the backups of its own store. Run this for each target that has " +
+        "backups of an earlier store. ID stands for all histories of a store. ID.lost and " +
+        "ID.EPOCH stand for single ones, and keep what another history needs.",
+        `${TARGET_HELP} ${DEFAULT_TARGET_HELP}`,
       ],
       examples: [{
         line: "raftkv snapshot remove /var/lib/raftkv-backups --store 5e1f09c3a7d24b68",
         meaning: "Delete the backups from before a restore",
       }],
-      run: async (invocation, directory) =>
-        (await import("./snapshot/remove.ts")).remove(invocation, directory),
+      run: async (invocation, target) =>
+        (await import("./snapshot/remove.ts")).remove(invocation, target),
     }),
     defineCommand({
       name: "inspect",
-      summary: "Check a backup and summarize it",
-      usage: "FILE",
+      summary: "Check that a backup or a moment can be restored",
+      usage: "FILE|TARGET",
       arity: [1, 1],
-      details: ["With - as FILE it reads standard input."],
+      flags: [MOMENT_FLAG],
+      details: [
+        "With - as FILE it reads standard input.",
+        "With TARGET it loads a backup and replays the log after it, and changes nothing there. " +
+        "For a program's own state machine, it checks only the files and their chain.",
+        TARGET_HELP,
+      ],
       examples: [{
         line: "raftkv snapshot inspect monday.backup",
         meaning: "Check a backup and show its content",
@@ -94,10 +118,11 @@ export const snapshotCommand: Command = {
     }),
     defineCommand({
       name: "restore",
-      summary: "Create a data directory from a backup",
-      usage: "FILE",
+      summary: "Create a data directory with a copy of a backup or a moment",
+      usage: "FILE|TARGET",
       arity: [1, 1],
       flags: [
+        MOMENT_FLAG,
         { name: "data", value: "DIR", summary: "data directory to create; must be empty or new" },
         { name: "id", value: "ID", summary: "id of this member in the new cluster" },
         { name: "cluster", value: "LIST", summary: "all members, as in n1=http://10.0.0.1:8001" },
@@ -114,7 +139,10 @@ export const snapshotCommand: Command = {
         },
       ],
       details: [
-        "Run it once for each member of the new cluster, with the same FILE, --cluster and " +
+        "To replace a lost or damaged store, start its members with --restore (RAFTKV_RESTORE) " +
+        "instead. This command is for drills and copies: the original may keep running, and " +
+        "nothing is written to TARGET. Start the copy without the backup settings of the original.",
+        "Run it once for each member of the new cluster, with the same FILE or MOMENT, --cluster and " +
         "--cluster-name, and with the member's own --id and --data. Then start the nodes. The new " +
         "cluster has a new id. Each time that you restore a cluster from the same file again, " +
         "use a new --cluster-name.",
@@ -122,7 +150,8 @@ export const snapshotCommand: Command = {
         "grow across any number of restores.",
         "--data, --id and --cluster default to RAFTKV_DATA, RAFTKV_ID and RAFTKV_CLUSTER.",
         "With - as FILE it reads standard input. Writes after the backup are gone, and tokens " +
-        "that were revoked since are valid again.",
+        "that were revoked since FILE was saved are valid again.",
+        `${TARGET_HELP} The log of a program's own state machine needs --restore.`,
       ],
       examples: [{
         line: "raftkv snapshot restore monday.backup --data /var/lib/raftkv --id n1 " +

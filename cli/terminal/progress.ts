@@ -17,6 +17,9 @@ interface Progress {
   readonly elapsedMs: number;
 }
 
+/** The size of the unit in which backups report their progress. */
+export const BYTES_PER_MB = 1_000_000;
+
 const BAR_WIDTH = 24;
 const REPAINT_MS = 100;
 

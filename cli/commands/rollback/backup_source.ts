@@ -20,15 +20,15 @@ import {
   resolveRelativeTime,
   type RevisionOrTime,
 } from "../../parse/revision_or_time.ts";
-import { loadKvMachineBackup } from "../snapshot/backup_file.ts";
+import { isTarget, loadKvMachineBackup } from "../snapshot/backup_file.ts";
 import {
   allCorruptFailure,
   describeStores,
   IntactBackupFinder,
-  listBackupsByStore,
-  requireNamedStore,
+  readTarget,
+  selectStore,
   severalStoresFailure,
-} from "../snapshot/backup_directory.ts";
+} from "../snapshot/backup_target.ts";
 
 /** The keys of a prefix at one revision of a backup. */
 interface BackupSource {
@@ -45,7 +45,7 @@ interface BackupSource {
 }
 
 /**
- * A backup file to try. `others` lists the other stores with backups in its directory, and is empty
+ * A backup file to try. `others` lists the other stores with backups in its target, and is empty
  * with `--store`.
  */
 interface CandidateBackup {
@@ -55,7 +55,7 @@ interface CandidateBackup {
 
 /**
  * Returns the keys of a prefix as they were at `when`, or at the end of the backup if that is
- * earlier. `path` is a backup file, or a directory of scheduled backups to choose from.
+ * earlier. `path` is a backup file, or a directory or a bucket to choose from.
  *
  * @throws {CommandFailure} if the history of every backup begins later
  */
@@ -74,9 +74,8 @@ export async function loadPrefixFromBackup(
   const { clusterId, storeId = null } = await client.status();
   const running = { clusterId, storeId };
   const checker = new IntactBackupFinder(invocation);
-  const name = invocation.flags.get("store");
   for await (
-    const { from, others } of findCandidateBackups(path, { point, running, name, checker })
+    const { from, others } of findCandidateBackups(path, { invocation, point, running, checker })
   ) {
     const { summary: { header }, machine } = await loadKvMachineBackup(invocation.context, from);
     const isAfterEnd = "revision" in point
@@ -113,25 +112,25 @@ export async function loadPrefixFromBackup(
  */
 async function* findCandidateBackups(
   path: string,
-  { point, running, name, checker }: {
+  { invocation, point, running, checker }: {
+    readonly invocation: Invocation<never, "store">;
     readonly point: AbsoluteRevisionOrTime;
     readonly running: StoreIdentity;
-    /** The store that the operator has chosen. */
-    readonly name: string | undefined;
     readonly checker: IntactBackupFinder;
   },
 ): AsyncGenerator<CandidateBackup> {
-  const found = path === "-" ? null : await Deno.stat(path).catch(() => null);
-  if (found?.isDirectory !== true) {
+  const name = invocation.flags.get("store");
+  if (!await isTarget(path)) {
     if (name !== undefined) {
-      throw new UsageError(`Cannot use --store: "${path}" is not a directory`);
+      throw new UsageError(`Cannot use --store: "${path}" is neither a directory nor a bucket`);
     }
     return yield { from: path, others: [] };
   }
-  const all = await listBackupsByStore(path);
+  const contents = await readTarget(invocation, path);
+  const all = contents.stores;
   const own = name === undefined
     ? backupGroupsForRollback(all, running)
-    : [requireNamedStore(all, name)];
+    : (await selectStore(contents, name)).stores;
   const earlier = name === undefined ? backupsOfPreviousStore(own, all) : [];
   let hasIntact = false;
   for (const stores of [own, earlier]) {

@@ -154,7 +154,7 @@ function checkRollbackArguments(
     throw new UsageError("Missing --to: The revision or time to go back to, such as 1200 or 10m");
   }
   if (flags.get("store") !== undefined && flags.get("from") === undefined) {
-    throw new UsageError("Cannot use --store without --from DIR");
+    throw new UsageError("Cannot use --store without --from TARGET");
   }
   if (flags.get("from") === "-" && !flags.has("yes") && !flags.has("dry-run")) {
     throw new UsageError("Cannot ask for confirmation with --from -: Add --yes or --dry-run");

@@ -16,6 +16,7 @@ import {
   StateDivergedError,
 } from "@raftkv/server";
 import { SettingReader } from "@raftkv/server/config";
+import { BackupDamagedError } from "@raftkv/storage/backup";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 
@@ -41,7 +42,7 @@ export function exitFailureOf(
   }
   const kinds = [
     { types: [LostLogError, LogSetBackError, RunsTwiceError], code: "lost", exitCode: EXIT.lost },
-    { types: [CorruptLogError], code: "damaged", exitCode: EXIT.damaged },
+    { types: [CorruptLogError, BackupDamagedError], code: "damaged", exitCode: EXIT.damaged },
     { types: [StateDivergedError], code: "diverged", exitCode: EXIT.diverged },
     { types: [NotAMemberError], code: "not_a_member", exitCode: EXIT.notAMember },
   ];

@@ -1,16 +1,62 @@
-// Loads and describes backups.
+// Loads and describes backups, which are files on this machine or in a bucket.
 
 import { KvStateMachine } from "@raftkv/core/kv";
-import type { BackupSummary } from "@raftkv/storage/backup";
+import type { LogPosition } from "@raftkv/core/raft";
+import { variableOf } from "@raftkv/server";
+import {
+  type BackupTarget,
+  openBucketTarget,
+  openDirectoryTarget,
+  parseScheduledBackupNames,
+} from "@raftkv/server/backup-files";
+import { BackupDamagedError, type BackupSummary } from "@raftkv/storage/backup";
 import type { CliContext } from "../../context.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
-import { checkBackup, describeUndecodableParts } from "./check_backup.ts";
+import { isBucketUrl } from "../../parse/bucket_urls.ts";
+import { checkBackup, type Chunks, describeUndecodableParts } from "./check_backup.ts";
 import { type OpaqueMachineState, storeOrCustomMachineRestorer } from "./saved_machine.ts";
 
-/** A backup in memory. */
-export interface LoadedBackup<Machine = KvStateMachine | OpaqueMachineState> {
-  readonly summary: BackupSummary;
+/** A state that a store once had, in memory. */
+export interface LoadedState<Machine = KvStateMachine | OpaqueMachineState> {
   readonly machine: Machine;
+  /** Its last entry. */
+  readonly last: LogPosition;
+  /** Differs between any two states. */
+  readonly fingerprint: string;
+}
+
+/** A backup in memory. */
+export interface LoadedBackup<Machine = KvStateMachine | OpaqueMachineState>
+  extends LoadedState<Machine> {
+  readonly summary: BackupSummary;
+}
+
+/** Whether an argument names a directory or a bucket, and not one backup in it. */
+export async function isTarget(path: string): Promise<boolean> {
+  if (isBucketUrl(path)) return parseScheduledBackupNames(path.split("/"), "").length === 0;
+  return path !== "-" && (await Deno.stat(path).catch(() => null))?.isDirectory === true;
+}
+
+/**
+ * Returns the target at a path or an `s3://` URL.
+ *
+ * @throws {UsageError} if the URL or a variable of the bucket is missing or invalid
+ */
+export function openTarget(context: CliContext, location: string): BackupTarget {
+  if (!isBucketUrl(location)) return openDirectoryTarget(location);
+  try {
+    return openBucketTarget(location, (name) => context.env(name));
+  } catch (error) {
+    throw new UsageError(withVariablesForFlags(reasonOf(error)));
+  }
+}
+
+/** Rewords the advice for a node, whose flags the commands do not have. */
+function withVariablesForFlags(message: string): string {
+  return message.replace(
+    /--(backup-[a-z-]+)/g,
+    (_, name) => name === "backup-url" ? "TARGET" : variableOf(name),
+  );
 }
 
 /**
@@ -20,7 +66,7 @@ export interface LoadedBackup<Machine = KvStateMachine | OpaqueMachineState> {
  * @throws {CommandFailure} if a newer release wrote it
  */
 export async function loadBackup(context: CliContext, path: string): Promise<LoadedBackup> {
-  const chunks = path === "-" ? context.stdin : await openFileStream(path);
+  const chunks = path === "-" ? context.stdin : readFile(context, path);
   return await loadBackupFrom(chunks, nameOf(path));
 }
 
@@ -33,7 +79,10 @@ export async function loadBackupFrom(
   let machine: LoadedBackup["machine"] = store;
   const sink = storeOrCustomMachineRestorer(store.restorer(), (saved) => machine = saved);
   const backup = await checkBackup(chunks, { name, sink });
-  if (backup.kind === "decoded") return { summary: backup.summary, machine };
+  if (backup.kind === "decoded") {
+    const { summary } = backup;
+    return { summary, machine, last: summary.header.point.last, fingerprint: summary.digest };
+  }
   throw new CommandFailure(
     `Cannot read backup "${name}": Its checksum is right, but only a newer release reads ` +
       describeUndecodableParts(backup),
@@ -51,8 +100,8 @@ export async function loadKvMachineBackup(
   context: CliContext,
   path: string,
 ): Promise<LoadedBackup<KvStateMachine>> {
-  const { summary, machine } = await loadBackup(context, path);
-  if (machine instanceof KvStateMachine) return { summary, machine };
+  const { machine, ...backup } = await loadBackup(context, path);
+  if (machine instanceof KvStateMachine) return { ...backup, machine };
   throw new UsageError(`Cannot read keys from "${path}": It holds the state machine of a program`);
 }
 
@@ -61,23 +110,23 @@ export async function loadKvMachineBackup(
  *
  * @throws {BackupDamagedError} if it is not
  */
-export async function checkBackupFile(path: string): Promise<void> {
+export async function checkBackupFile(context: CliContext, path: string): Promise<void> {
   const sink = { push: () => {}, finish: () => {} };
-  await checkBackup(await openFileStream(path), { name: path, sink });
+  await checkBackup(readFile(context, path), { name: path, sink });
 }
 
 function nameOf(path: string): string {
   return path === "-" ? "standard input" : path;
 }
 
-async function openFileStream(path: string): Promise<ReadableStream<Uint8Array>> {
+async function* readFile(context: CliContext, path: string): Chunks {
+  const bucket = isBucketUrl(path) && openTarget(context, path.slice(0, path.lastIndexOf("/")));
   try {
-    if (!(await Deno.stat(path)).isDirectory) return (await Deno.open(path)).readable;
+    yield* bucket ? bucket.get(path) : (await Deno.open(path)).readable;
   } catch (error) {
+    if (error instanceof BackupDamagedError) throw error;
     throw fileOperationFailure(error, `Cannot open "${path}"`);
   }
-  const way = `choose a file from raftkv snapshot list ${path}`;
-  throw fileOperationFailure(`It is a directory; ${way}`, `Cannot open "${path}"`);
 }
 
 /**
@@ -87,7 +136,7 @@ async function openFileStream(path: string): Promise<ReadableStream<Uint8Array>>
 export function fileOperationFailure(error: unknown, action: string): CommandFailure {
   const reason = error instanceof Deno.errors.NotFound
     ? "There is no such file or directory"
-    : reasonOf(error);
+    : withVariablesForFlags(reasonOf(error));
   return new CommandFailure(`${action}: ${reason}`, { code: "file_not_usable" });
 }
 

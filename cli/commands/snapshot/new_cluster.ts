@@ -6,7 +6,7 @@ import type { Member, NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { beginNewStore } from "@raftkv/server/backup-files";
 import type { Vfs } from "@raftkv/storage";
 import { createDataDirectory } from "@raftkv/storage/create";
-import type { LoadedBackup } from "./backup_file.ts";
+import type { LoadedState } from "./backup_file.ts";
 
 /** The options for restoring a backup as the data directory of one member. */
 interface RestoreOptions {
@@ -26,15 +26,15 @@ interface RestoreOptions {
 
 /** Raises the revision of a backup's state, and writes that as the data directory of one member. */
 export async function restoreBackup(
-  { summary: { digest, header }, machine }: LoadedBackup,
+  { machine, last, fingerprint }: LoadedState,
   { directory, id, members, token = "", dateMs, leap = leapOfRestore(machine.revision), ...disk }:
     RestoreOptions,
 ): Promise<{ readonly clusterId: string; readonly meta: SnapshotMeta }> {
-  const clusterId = deriveRestoredClusterId({ digest, members, token, leap });
+  const clusterId = deriveRestoredClusterId({ fingerprint, members, token, leap });
   const initial = beginNewStore(machine, {
     identity: { clusterId, nodeId: id },
     members,
-    last: header.point.last,
+    last,
     // The members of one cluster must start with the same state, whenever each is restored.
     dateMs: members.length === 1 ? dateMs : 0,
     leap,
@@ -43,15 +43,16 @@ export async function restoreBackup(
 }
 
 /**
- * Returns the new cluster's id. It is the same on all members that restore the same file with the
+ * Returns the new cluster's id. It is the same on all members that restore the same state with the
  * same member list, `--cluster-name` and `--bump-revision`, and different for all other clusters.
+ * So members that were restored from a target while it grew do not form a cluster of different states.
  *
- * @param parts The digest of the backup, the members, `--cluster-name` and `--bump-revision`.
+ * @param parts The fingerprint of the state, the members, `--cluster-name` and `--bump-revision`.
  * @returns 32 lower-case hex digits
  */
 function deriveRestoredClusterId(
-  { digest, members, token, leap }: {
-    readonly digest: string;
+  { fingerprint, members, token, leap }: {
+    readonly fingerprint: string;
     readonly members: readonly Member[];
     readonly token: string;
     readonly leap: number;
@@ -59,6 +60,6 @@ function deriveRestoredClusterId(
 ): string {
   const lines = members.map(({ id, url }) => `${id}=${url}`).sort();
   // The first word changes with the state that a restore writes, so that no cluster mixes two of them.
-  const text = JSON.stringify(["restored with new ids", leap, digest, token, ...lines]);
+  const text = JSON.stringify(["restored with new ids", leap, fingerprint, token, ...lines]);
   return createHash("sha256").update(text).digest("hex").slice(0, 32);
 }

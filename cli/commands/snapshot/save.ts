@@ -9,7 +9,7 @@ import { openCommandClient } from "../../connect/connection.ts";
 import { type CliContext, OutputClosed, type Sink } from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
-import { ProgressBar } from "../../terminal/progress.ts";
+import { BYTES_PER_MB, ProgressBar } from "../../terminal/progress.ts";
 import { fileOperationFailure, jsonOfBackup, STALE_BACKUP_WARNING } from "./backup_file.ts";
 import {
   checkBackup,
@@ -78,8 +78,6 @@ const NO_MAJORITY_ERROR_CODES: readonly KvErrorCode[] = ["no_leader", "timeout"]
 
 /** A node that sends nothing for this long during a backup has failed. */
 const IDLE_MS_MAX = 30_000;
-
-const BYTES_PER_MB = 1_000_000;
 
 /** The destination of `snapshot save`: a file, or a stream such as standard output. */
 interface BackupTarget {

@@ -1,6 +1,7 @@
 // Backups from the first byte to a new cluster: save from a running node, look, restore, read.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { loadBackupFrom, restoreBackup } from "@raftkv/cli";
 import { connect } from "@raftkv/client";
 import { readIdentity } from "@raftkv/storage";
 import { IDS, IN_MEMORY, InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
@@ -196,7 +197,11 @@ Deno.test("restore --bump-revision yields a new cluster id and a higher revision
       ]);
     const first = JSON.parse((await restore("first")).stdout);
     const second = JSON.parse((await restore("second", "--bump-revision", "2000000000")).stdout);
-    assertEquals(second.revision - first.revision, 1_000_000_000);
+    assertEquals([first.revision, second.revision], [602, 602]);
+    const backup = await loadBackupFrom((await Deno.open(file)).readable, file);
+    const member = { id: first.nodeId, members: first.members, dateMs: 0 };
+    await restoreBackup(backup, { ...member, directory: `${folder}/third`, leap: 2_000_000_000 });
+    assertEquals(backup.machine.revision, 602 + 2_000_000_000);
     assert(second.clusterId !== first.clusterId);
     for (const leap of ["999999999", "100000000000001", "x"]) {
       assertEquals((await restore("refused", "--bump-revision", leap)).code, 2, leap);

@@ -10,6 +10,7 @@ import { until } from "../../../support/harness/until.ts";
 import { foundStore, withTls } from "../../../server/membership/volumes.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
+import { filesBelow } from "./backed_up_store.ts";
 import { heavy } from "../../../support/heavy.ts";
 
 const [A, B] = ["a".repeat(16), "b".repeat(16)];
@@ -27,22 +28,13 @@ function folderWith(...backups: readonly string[]): TemporaryDirectory {
 }
 
 const LAST_LINES: readonly (readonly [string, readonly string[], number])[] = [
-  ["a lost store and an empty-started successor with a higher revision", [
-    `9-c1-${A}`,
-    `20-c1-${B}`,
-  ], 0],
-  [
-    "a lost store without an id and an empty-started successor",
-    ["9-c1", `1-c1-${B}`, `20-c1-${B}`],
-    0,
-  ],
   ["backups from before and after an upgrade that added the store id", ["9-c1", `9-c1-${A}`], 1],
   ["backups from before and after a restore", [`9-c1-${A}`, `1000000009-c2-${B}`], 1],
   ["a store that was empty, and its successor", [`1-c1-${A}`, `5-c1-${B}`], 1],
 ];
 
 for (const [name, backups, last] of LAST_LINES) {
-  Deno.test(`snapshot list puts the best backup to restore last, given ${name}`, async () => {
+  Deno.test(`snapshot list puts the backup with the highest revision last, given ${name}`, async () => {
     using folder = folderWith(...backups);
     const { stdout, stderr } = await raftkv(["snapshot", "list", folder.path]);
     assertEquals(stdout.trimEnd().split(sep).at(-1), nameOf(last + 1, backups[last]!));
@@ -107,11 +99,11 @@ Deno.test("rollback --from prefers backups of the current store, and falls back 
     assertEquals((await command(`${line} --store ${A}`)).stderr.includes("passed over"), false);
   }));
 
-Deno.test("health's advice for an empty store with older backups restores the data and clears the warnings", async () => {
+Deno.test("health's advice after a restore removes the old store's backups and log, and clears the warning", async () => {
   await using site = new InProcessCluster();
   const flags = { "backup-dir": site.path("backups"), "backup-interval-ms": "1000" };
-  const start = async (data: string) => {
-    const node = await site.start({ ...flags, data: site.path(data) });
+  const start = async (data: string, more = {}) => {
+    const node = await site.start({ ...flags, ...more, data: site.path(data) });
     const kv = site.connect(node);
     const findings = async () => {
       const status = await until("a backup of this store", async () => {
@@ -126,29 +118,22 @@ Deno.test("health's advice for an empty store with older backups restores the da
     return { node, kv, findings };
   };
   const lost = await start("lost");
-  const { revision } = await lost.kv.put("key", "precious");
-  await until(
-    "its backup",
-    async () => (await lost.kv.status()).backups?.last?.revision === revision,
-  );
+  await lost.findings();
+  const { storeId } = await lost.kv.status();
+  await lost.kv.put("key", "precious");
   await lost.node.close();
 
-  const empty = await start("empty");
-  const [finding] = await empty.findings();
-  assertEquals(finding?.level, "critical");
-  await empty.node.close();
-  const restore = /raftkv (snapshot restore \S+) /.exec(finding!.remedy)![1]!.split(" ");
-  const member = ["--id", "n1", "--cluster", `n1=${empty.node.url}`];
-  assertEquals((await raftkv([...restore, "--data", site.path("restored"), ...member])).code, 0);
-
-  const restored = await start("restored");
+  const restored = await start("restored", { restore: storeId });
   assertEquals((await restored.kv.get("key"))?.value, "precious");
-  const warnings = await restored.findings();
-  assertEquals(warnings.map(({ level }) => level), ["warning", "warning"]);
-  for (const { remedy } of warnings) {
-    const remove = /raftkv (snapshot remove .*) on n1/.exec(remedy)![1]!.split(" ");
-    assertEquals((await raftkv([...remove, "--yes"])).code, 0);
-  }
+  // The leader's first backup may come before its schedule has judged the other files.
+  const [warning, ...more] = await until("a finding", async () => {
+    const findings = await restored.findings();
+    return findings.length > 0 && findings;
+  });
+  assertEquals([warning?.level, more], ["warning", []]);
+  const remove = /raftkv (snapshot remove .*) on n1/.exec(warning!.remedy)![1]!.split(" ");
+  assertEquals((await raftkv([...remove, "--yes"])).code, 0);
+  assertEquals(filesBelow(site.path("backups")).filter((name) => name.includes(storeId!)), []);
   await until("no finding", async () => (await restored.findings()).length === 0);
 });
 

@@ -70,10 +70,10 @@ Deno.test("snapshot list puts the highest revision last, regardless of timestamp
   const { stdout } = await raftkv(["snapshot", "list"], {
     env: { RAFTKV_BACKUP_DIR: folder.path },
   });
-  const lines = stdout.trimEnd().split("\n");
+  const lines = stdout.slice(stdout.indexOf("TAKEN")).trimEnd().split("\n");
   assertEquals([lines.length, lines[2]?.split(/ +/)], [3, ["2030-01-01T00:00:00Z", "900", latest]]);
   assertStringIncludes(
     (await raftkv(["snapshot", "inspect", folder.path])).stderr,
-    "snapshot list",
+    "a store with --store",
   );
 });
