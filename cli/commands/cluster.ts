@@ -3,13 +3,17 @@
 import { systemTimers } from "@raftkv/client/runtime";
 import { FirstLeaderWaiter } from "./cluster/first_leader.ts";
 import { ClusterPrinter, formatClusterReadyBanner } from "./cluster/printer.ts";
-import { DATA_DIR_DEFAULT, planCluster } from "./cluster/plan.ts";
+import { type ClusterPlan, DATA_DIR_DEFAULT, planCluster } from "./cluster/plan.ts";
 import { addSecretFileToPlan } from "./cluster/secret_file.ts";
 import { ClusterFailed, Supervisor } from "./cluster/supervisor.ts";
 import { loadNodePathModule } from "../builtins.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
-import { checkDataNotLeftInProject, listNodeDirectories } from "./cluster/node_directories.ts";
+import {
+  checkDataNotLeftInProject,
+  isFreshlyRestored,
+  listNodeDirectories,
+} from "./cluster/node_directories.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
 /** Starts the nodes, waits for a leader, and keeps the nodes running until the command is stopped. */
@@ -30,7 +34,8 @@ export const clusterCommand: Command = defineCommand({
     "Each node is a process with its own data directory inside DIR. A node that crashes is " +
     "restarted. Ctrl-C stops all nodes; the same command starts them again with their data.",
     "The environment variables of raftkv serve apply to all nodes, such as RAFTKV_ROOT_TOKEN_FILE.",
-    "Unless they set a secret, a new cluster gets a random one in DIR/secret. A node that joins " +
+    "With RAFTKV_RESTORE set to a store or a backup file, the nodes restore it first. Their old files stay.",
+    "Unless they set a secret, a new or restored cluster gets a random one in DIR/secret. A node that joins " +
     "needs it as its --secret-file.",
   ],
   mistakes: {
@@ -46,10 +51,11 @@ export const clusterCommand: Command = defineCommand({
   run: cluster,
 });
 
-async function cluster(
-  invocation: Invocation<never, "cors-origin" | "data" | "nodes" | "ports">,
-): Promise<ExitCode> {
-  const { flags, output, context } = invocation;
+type ClusterInvocation = Invocation<never, "cors-origin" | "data" | "nodes" | "ports">;
+
+/** Plans the nodes from the flags, the variables and the data of an earlier start. */
+async function planFromInvocation(invocation: ClusterInvocation): Promise<ClusterPlan> {
+  const { flags, context } = invocation;
   const { readMemoryLimits } = await import("@raftkv/server/memory");
   // Under `deno task`, the default data directory is in the project's folder, so that the task
   // finds the same cluster from every folder.
@@ -62,15 +68,21 @@ async function cluster(
     env: (name) => context.env(name),
   }, readMemoryLimits().memoryBytes);
   checkDataNotLeftInProject(plan.dataDir, context);
+  const existing = listNodeDirectories(plan.dataDir).map((id) => `${plan.dataDir}/${id}`);
   // A restore begins a new cluster, whatever the directories hold.
-  const isNew = listNodeDirectories(plan.dataDir).length === 0 ||
-    context.env("RAFTKV_RESTORE") !== undefined;
-  if (!isNew) {
+  const restores = context.env("RAFTKV_RESTORE") !== undefined;
+  const isNew = restores || existing.every(isFreshlyRestored);
+  if (existing.length > 0 && !restores) {
     // Loaded when needed: a new cluster and the help start faster without the storage.
     const { dropNonMembersFromPlan } = await import("./cluster/existing_members.ts");
     plan = await dropNonMembersFromPlan(plan, invocation);
   }
-  plan = addSecretFileToPlan(plan, { env: (name) => context.env(name), isNew });
+  return addSecretFileToPlan(plan, { env: (name) => context.env(name), isNew });
+}
+
+async function cluster(invocation: ClusterInvocation): Promise<ExitCode> {
+  const { output, context } = invocation;
+  const plan = await planFromInvocation(invocation);
   const { nodes } = plan;
   const printer = new ClusterPrinter(output, nodes);
   await using firstLeader = new FirstLeaderWaiter(nodes, systemTimers.after);

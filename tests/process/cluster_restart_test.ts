@@ -1,15 +1,14 @@
 // `raftkv cluster` starts again after the steps of the manual. Each start combines several of them.
 
 import { rmSync } from "node:fs";
-import { assertEquals, assertMatch } from "@std/assert";
-import { readBlocks } from "../support/harness/checkout.ts";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
-import { runOrThrow } from "../../tools/run.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
+import { FakeS3 } from "../support/fake_s3.ts";
 import { LINUX, needs } from "../support/needs.ts";
 import { shown } from "./cluster_task.ts";
 
@@ -36,10 +35,14 @@ class User implements Disposable {
     return stdout.trim();
   }
 
+  start(env: Variables): Program {
+    const args = ["cluster", "--ports", this.ports.join(), "--data", `${this.home}/data`];
+    return new Program(Deno.execPath(), ["run", "-A", MAIN, ...args], { env });
+  }
+
   /** Starts the cluster, sets the endpoints that it prints, and stops it after the work. */
   async withCluster(env: Variables, work: (cluster: Program) => Promise<unknown>): Promise<void> {
-    const args = ["cluster", "--ports", this.ports.join(), "--data", `${this.home}/data`];
-    const cluster = new Program(Deno.execPath(), ["run", "-A", MAIN, ...args], { env });
+    const cluster = this.start(env);
     try {
       this.env.RAFTKV_ENDPOINTS = (await shown(cluster, /export RAFTKV_ENDPOINTS=(\S+)\n/))[1]!;
       await work(cluster);
@@ -131,12 +134,70 @@ Deno.test(
       });
     });
 
-    await t.step("after a restore", async () => {
-      const [block] = readBlocks("docs/backup.md", "Restore the local cluster");
-      const lines = block!.replace(/800(\d)/g, (_, n) => `${user.ports[n - 1]}`);
-      const command = `raftkv() { "${Deno.execPath()}" run -A "${MAIN}" "$@"; }`;
-      await runOrThrow("sh", ["-ec", `${command}\n${lines}`], { cwd: home });
-      await user.withCluster({}, assertData);
+    await t.step("after a restore from a file, which brings back all three members", async () => {
+      await user.withCluster({ RAFTKV_RESTORE: backup }, async (cluster) => {
+        await assertData();
+        assertMatch(cluster.stdout, /n\d \| restored revision \d+/);
+      });
     });
+  },
+);
+
+Deno.test(
+  "[system] raftkv cluster backs up to a bucket, and restores from it in a new folder and over old data",
+  needs(LINUX),
+  async (t) => {
+    using user = new User();
+    await using s3 = new FakeS3();
+    const { home } = user;
+    const { RAFTKV_BACKUP_URL, RAFTKV_BACKUP_ENDPOINT, ...secrets } = s3.env;
+    const bucket: Variables = { RAFTKV_BACKUP_URL, RAFTKV_BACKUP_ENDPOINT };
+    for (const [name, value] of Object.entries(secrets)) {
+      Deno.writeTextFileSync(bucket[`${name}_FILE`] = `${home}/${name}`, value);
+    }
+    const read = () => user.run("get", "name", "--raw");
+    const write = async (value: string) => {
+      const { revision } = JSON.parse(await user.run("put", "name", value, "--json"));
+      return await until("the write to reach the bucket", async () => {
+        const { code, stdout } = await raftkv(["snapshot", "list", "--json"], { env: bucket });
+        const backups: { moments: Variables[] }[] = code === 0 ? JSON.parse(stdout) : [];
+        return backups.flatMap(({ moments }) => moments).find((each) => each.revision === revision);
+      });
+    };
+    let first: Variables = {};
+    await user.withCluster(bucket, async () => {
+      user.env.RAFTKV_TOKEN = await user.run("auth", "enable");
+      first = await write("first");
+    });
+    rmSync(`${home}/data`, { recursive: true });
+
+    await t.step("it says how to restore instead of starting empty", async () => {
+      await using cluster = user.start(bucket);
+      assertEquals((await cluster.ended).code, 1);
+      assertStringIncludes(cluster.stderr, `--restore set to ${first.store}`);
+      rmSync(`${home}/data`, { recursive: true });
+    });
+
+    await t.step(
+      "in a new folder, where its tokens need a new secret",
+      () =>
+        user.withCluster({ ...bucket, RAFTKV_RESTORE: first.store! }, async (cluster) => {
+          assertMatch(cluster.stdout, /n\d \| restored revision \d+/);
+          assertEquals(await read(), "first");
+          await user.run("put", "name", "second");
+        }),
+    );
+
+    await t.step(
+      "over old data",
+      () =>
+        user.withCluster(
+          { ...bucket, RAFTKV_RESTORE: `${first.store}@${first.to}` },
+          async (cluster) => {
+            assertMatch(cluster.stdout, /the old files now end in \.before-/);
+            assertEquals(await read(), "first");
+          },
+        ),
+    );
   },
 );

@@ -1,5 +1,6 @@
 // Finds the data of nodes inside a directory such as that of `raftkv cluster`.
 
+import { isIndexOfRestoredStore } from "@raftkv/core/identity";
 import { loadNodePathModule } from "../../builtins.ts";
 import type { CliContext } from "../../context.ts";
 import { UsageError } from "../../failures.ts";
@@ -15,6 +16,16 @@ export function listNodeDirectories(path: string): readonly string[] {
 /** Whether a directory contains a segment file of a write-ahead log. */
 export function hasLog(path: string): boolean {
   return listDirectoryNames(path).some((name) => /^wal-.*\.log$/.test(name));
+}
+
+/**
+ * Whether `raftkv snapshot restore` has written a directory, and no node has opened it since. A node
+ * creates the file `incarnation` at its first start.
+ */
+export function isFreshlyRestored(path: string): boolean {
+  const names = listDirectoryNames(path);
+  const indexOf = (name: string) => Number(/^snapshot-(\d+)\.bin$/.exec(name)?.[1]);
+  return !names.includes("incarnation") && names.map(indexOf).some(isIndexOfRestoredStore);
 }
 
 /**

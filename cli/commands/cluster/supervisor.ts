@@ -170,6 +170,11 @@ export class Supervisor {
       this.#checkServed();
       slot.cancelTimer = this.#options.after(BACKOFF_RESET_MS, () => slot.crashes = 0);
     }
+    const down = this.#slots.find(({ finalCode }) => finalCode !== null);
+    if (report.event === "restore_waits" && down !== undefined) {
+      // A restore needs all members, so the wait would never end.
+      this.#fail(new ClusterFailed(`Cannot restore without ${down.node.id}: ${down.reason}`));
+    }
     // Reported when the process has ended, together with the consequence.
     if (report.event === "failed") slot.reason = report.message;
     else this.#options.onEvent({ kind: "report", node: slot.node.id, report });
