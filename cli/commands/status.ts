@@ -8,6 +8,7 @@ import {
   isBackupOverdue,
   type NodeStatusJson,
 } from "@raftkv/core/api";
+import { backupTargetsOf, describeLag, describeTarget } from "@raftkv/core/api/findings";
 import { describeClockSkew } from "@raftkv/server/log";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
@@ -74,15 +75,22 @@ function memoryWarningLines({ memory }: ClusterStatusAnswer): readonly string[] 
   return memory === undefined || memory.level === "ok" ? [] : [`the ${describeMemory(memory)}`];
 }
 
-function backupLines({ backups }: ClusterStatusAnswer, { red }: Style): readonly string[] {
+function backupLines(response: ClusterStatusAnswer, { red }: Style): readonly string[] {
+  const { backups } = response;
   if (backups === undefined) return [];
-  const { last, failures } = backups;
+  const { last } = backups;
   const line = last === null
     ? "no backup yet"
     : `last backup ${describeAge(last.ageMs)} ago, of revision ${last.revision}, on ${last.nodeId}`;
   return [
     isBackupOverdue(backups) ? red(`${line}: overdue`) : line,
-    ...failures.map(({ nodeId, reason }) => red(`${nodeId} cannot save a backup: ${reason}`)),
+    ...backupTargetsOf(response).flatMap((target) => {
+      const { behindMs, isLate, trouble } = target;
+      const lag = behindMs === undefined
+        ? ""
+        : `${describeTarget(target)} is ${describeLag(behindMs)}`;
+      return [isLate ? red(lag) : lag, trouble && red(trouble)].filter(Boolean);
+    }),
   ];
 }
 

@@ -1,21 +1,36 @@
 // Health findings about a cluster's scheduled backups.
 
-import { describeAge, isBackupOverdue, type OtherBackupsJson } from "./backups.ts";
+import {
+  backupTargetsOf,
+  describeAge,
+  describeLag,
+  describeTarget,
+  idsOf,
+  isBackupOverdue,
+  type OtherBackupsJson,
+  type TargetReport,
+  type TargetStatus,
+} from "./backups.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterStatusAnswer } from "./json.ts";
 import { describeFlagEnvAndOption } from "./setting_names.ts";
 
 /** Returns the findings about backups in the status of a cluster. */
 export function backupFindings(status: ClusterStatusAnswer): readonly Finding[] {
+  const targets = backupTargetsOf(status);
   return [
-    ...otherStoreFindings(status),
+    ...otherStoreFindings(targets),
     ...missingBackupFindings(status),
-    ...corruptBackupFindings(status),
-    ...backupSpaceFindings(status),
+    ...targets.flatMap((target) => [
+      ...lateTargetFindings(target, status),
+      ...corruptBackupFindings(target),
+      ...backupSpaceFindings(target),
+    ]),
   ];
 }
 
 const BACKUP_WARNING_FIELDS = { kind: "backup", level: "warning" } as const;
+const BEHIND_MS_CRITICAL = 3_600_000;
 
 function missingBackupFindings(
   { backups, nodes, leaderId }: ClusterStatusAnswer,
@@ -23,83 +38,90 @@ function missingBackupFindings(
   if (backups === undefined) {
     // If no other machine can reach the cluster, it is probably a local test that needs no backups.
     if (!nodes.some(({ host }) => host?.isReachable)) return [];
-    const remedy = `Start the nodes with ${describeFlagEnvAndOption("--backup-dir")}.`;
+    const settings = (["--backup-url", "--backup-dir"] as const).map(describeFlagEnvAndOption);
+    const remedy = `Start the nodes with ${settings.join(", or ")}.`;
     return [{ ...BACKUP_WARNING_FIELDS, problem: "No member writes scheduled backups.", remedy }];
   }
-  const failures = backups.failures.map(({ nodeId, reason }): Finding => ({
-    kind: "backup",
-    level: backups.last === null ? "critical" : "warning",
-    problem: `${nodeId} cannot save backups: ${reason}.`,
-    remedy: `Check the volume, the space and the owner of its ${
-      describeFlagEnvAndOption("--backup-dir")
-    }.`,
-  }));
-  if (!isBackupOverdue(backups)) return failures;
+  if (!isBackupOverdue(backups)) return [];
   const problem = `The newest backup is ${describeAge(backups.last!.ageMs)} old.`;
   const save = `raftkv snapshot save FILE${leaderId === null ? " --stale" : ""}`;
   const remedy = `Save one with ${save}, and read the logs of the nodes.`;
-  return [{ ...BACKUP_WARNING_FIELDS, level: "critical", problem, remedy }, ...failures];
+  return [{ ...BACKUP_WARNING_FIELDS, level: "critical", problem, remedy }];
 }
 
-function corruptBackupFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
-  return nodes.flatMap(({ id, host }) => {
-    if (host?.backups?.damaged === undefined) return [];
-    const { count, file } = host.backups.damaged;
-    const what = count === 1 ? "a damaged backup:" : `${count} damaged backups, the latest being`;
-    return [{
-      ...BACKUP_WARNING_FIELDS,
-      problem: `${id} skips ${what} ${file}.`,
-      remedy: "Check that disk, and delete the damaged files. The log of the node names each.",
-    }];
-  });
-}
-
-function backupSpaceFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
-  return nodes.flatMap(({ id, host }) => {
-    if (host?.backups?.shortOfRoom !== true) return [];
-    const { count, keep, path } = host.backups;
-    return [{
-      ...BACKUP_WARNING_FIELDS,
-      problem: `${id} has deleted backups for lack of space, and has ${count} of ${keep}.`,
-      remedy: `Extend the file system of ${path}, or lower ${
-        describeFlagEnvAndOption("--backup-keep")
+/** A failure is the reason for a lag, so both make one finding. */
+function lateTargetFindings(
+  target: TargetStatus,
+  { backups }: ClusterStatusAnswer,
+): readonly Finding[] {
+  const { trouble, isLate, behindMs = 0, lacksKey, isBucket } = target;
+  if (!trouble && !isLate) return [];
+  const lag = isLate ? `${describeTarget(target)} is ${describeLag(behindMs)}. ` : "";
+  const isCritical = lacksKey || behindMs > BEHIND_MS_CRITICAL || (trouble && !backups?.last);
+  return [{
+    kind: "backup",
+    level: isCritical ? "critical" : "warning",
+    problem: `${lag}${trouble || "The leader is still writing to it"}.`,
+    remedy: lacksKey
+      ? "Give all members the same backup keys, one per line. If that key is lost, use a new prefix."
+      : isBucket
+      ? "Check the network to the bucket, its provider, and the credentials."
+      : `Check the volume, the space and the owner of its ${
+        describeFlagEnvAndOption("--backup-dir")
       }.`,
-    }];
-  });
+  }];
 }
 
-/** The backups of another store in the directory of one member. */
-interface OtherStoreBackupsOnNode extends OtherBackupsJson {
-  readonly nodeId: string;
-  readonly directory: string;
+function corruptBackupFindings({ reports }: TargetStatus): readonly Finding[] {
+  const skipping = reports.find(({ damaged }) => damaged);
+  if (skipping === undefined) return [];
+  const { count, file } = skipping.damaged!;
+  const what = count === 1 ? "a damaged backup:" : `${count} damaged backups, the latest being`;
+  const cause = skipping.isBucket ? "what else changes that bucket" : "that disk";
+  return [{
+    ...BACKUP_WARNING_FIELDS,
+    problem: `${skipping.nodeId} skips ${what} ${file}.`,
+    remedy: `Check ${cause}, and delete the damaged files. The log of the node names each.`,
+  }];
 }
 
-function otherStoreFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
-  const all = nodes.flatMap(({ id: nodeId, host }): readonly OtherStoreBackupsOnNode[] => {
-    if (host?.backups === undefined) return [];
-    const { others, path: directory } = host.backups;
+/** A node deletes for space only in a directory. */
+function backupSpaceFindings(
+  { shortOfRoom, nodeId, count, keep, path }: TargetStatus,
+): readonly Finding[] {
+  if (!shortOfRoom) return [];
+  return [{
+    ...BACKUP_WARNING_FIELDS,
+    problem: `${nodeId} has deleted backups for lack of space, and has ${count} of ${keep}.`,
+    remedy: `Extend the file system of ${path}, or lower ${
+      describeFlagEnvAndOption("--backup-keep")
+    }.`,
+  }];
+}
+
+/** The backups of another store, as one member sees them in one target. */
+type OtherStoreReport = TargetReport & OtherBackupsJson;
+
+function otherStoreFindings(targets: readonly TargetStatus[]): readonly Finding[] {
+  const all = targets.flatMap(({ reports }) => reports).flatMap((report) =>
     // A node lists the stores of kind `lost` last. Their findings should come first.
-    return others.toReversed().map((other) => ({ ...other, nodeId, directory }));
-  });
-  return Array.from(
-    Map.groupBy(all, ({ store }) => store).values(),
-    findingForOtherStore,
+    (report.others ?? []).toReversed().map((other) => ({ ...report, ...other }))
   );
+  return Array.from(Map.groupBy(all, ({ store }) => store).values(), findingForOtherStore);
 }
 
-function findingForOtherStore(found: readonly OtherStoreBackupsOnNode[]): Finding {
-  const { store, setBack, revision, ageMs } = found
+function findingForOtherStore(found: readonly OtherStoreReport[]): Finding {
+  const { store, kind, revision, ageMs } = found
     .reduce((latest, each) => each.revision > latest.revision ? each : latest);
-  const holdersOf = (some: readonly OtherStoreBackupsOnNode[]) =>
-    some.map((each) => each.nodeId).join(", ");
   const newest = `up to revision ${revision}, ${describeAge(ageMs)} old`;
   const commands = Array.from(
-    Map.groupBy(found, ({ directory }) => directory),
-    ([directory, there]) =>
-      `raftkv snapshot remove ${directory} --store ${store} on ${holdersOf(there)}`,
+    Map.groupBy(found, ({ path }) => path),
+    ([path, there]) =>
+      `raftkv snapshot remove ${path} --store ${store}` +
+      (there[0]!.isBucket ? "" : ` on ${idsOf(there)}`),
   );
   const removal = `run ${commands.join(", and ")}.`;
-  if (setBack) {
+  if (kind === "lost") {
     return {
       kind: "backup",
       level: "critical",
@@ -110,9 +132,12 @@ function findingForOtherStore(found: readonly OtherStoreBackupsOnNode[]): Findin
         `If not, ${removal}`,
     };
   }
+  const holders = new Set(found.map(({ isBucket, path, nodeId }) => isBucket ? path : nodeId));
   return {
     ...BACKUP_WARNING_FIELDS,
-    problem: `Backups of another store, ${store}, remain on ${holdersOf(found)} (${newest}).`,
+    problem: `Backups of another store, ${store}, remain on ${
+      [...holders].join(", ")
+    } (${newest}).`,
     remedy: `No node deletes them. Once you do not need them, ${removal}`,
   };
 }

@@ -156,3 +156,19 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot save backups: raftkv status says why"
+      - alert: RaftKVBackupBehind
+        expr: raftkv_backup_behind_seconds > 30
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The backup {{ $labels.target }} of {{ $labels.instance }} is behind: raftkv health says why"
+      - alert: RaftKVBackupFarBehind
+        expr: raftkv_backup_behind_seconds > 3600
+        labels: { severity: critical }
+        annotations:
+          summary: "The backup {{ $labels.target }} of {{ $labels.instance }} lacks over an hour of writes"
+      - alert: RaftKVBackupKeyMissing
+        expr: raftkv_backup_lacks_key == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} lacks the newest backup key, and writes nothing to the bucket"

@@ -1,6 +1,9 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { ClusterStatusAnswer } from "@raftkv/core/api";
 import { findingsOf } from "@raftkv/core/api/findings";
+import { describeStatus } from "../../cli/commands/status.ts";
+import { styleOf } from "../../cli/terminal/style.ts";
+import { FakeSink } from "../cli/fake_surroundings.ts";
 
 const [DAY_MS, MIB] = [86_400_000, 2 ** 20];
 const N1 = { id: "n1", url: "http://n1", reachable: true, clusterVersionMax: 4, clockSkewMs: 0 };
@@ -45,8 +48,18 @@ const withDirectory = (changes: object) =>
   withHost({
     backups: { path: "/b", count: 2, keep: 24, shortOfRoom: false, others: [], ...changes },
   });
-const withOther = (kind: string) =>
-  withDirectory({ others: [{ store: "ab", kind, count: 3, file: "/b/f", revision: 9, ageMs: 0 }] });
+const BUCKET = { path: "s3://b/p", count: 2, keep: 24, shortOfRoom: false, others: [] };
+/** Three members report one bucket. The first leads. */
+const withBucket = (all: object, leader: object = {}) => ({
+  ...withBackup(0),
+  nodes: ["n1", "n2", "n3"].map((id, at) => ({
+    ...N1,
+    id,
+    host: { ...HOST, bucket: { ...BUCKET, ...all, ...at === 0 && leader } },
+  })),
+});
+const OTHER = { store: "ab", kind: "other", count: 3, file: "/b/f", revision: 9, ageMs: 0 };
+const withOther = (kind: string) => withDirectory({ others: [{ ...OTHER, kind }] });
 const expiringOn = (day: number) =>
   withHost({ certificate: { subject: "CN=ca", expiresMs: day * DAY_MS } });
 
@@ -91,15 +104,32 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [withDirectory({ shortOfRoom: true }), /^backup warning n2 has deleted .* 2 of 24/],
   [
     withOther("lost"),
-    /^backup critical The store began empty.* aside.* snapshot restore \/b\/f .* is on n2/,
+    /^backup critical The store was set back.* RAFTKV_RESTORE=ab.* remove \/b --store ab on n2/,
   ],
   [
     withDirectory({ damaged: { count: 2, file: "/b/f" } }),
     /^backup warning n2 skips 2 damaged .*\/b\/f/,
   ],
   [withOther("other"), /^backup warning .* another store, ab,.* remove \/b --store ab on n2/],
-  [withOther("uncertain"), /^backup warning Backups that name no store .* given the store an id/],
-  [{ ...withOther("uncertain"), storeId: "cd" }, /^backup warning .* --store ab on n2/],
+  [withDirectory({ behindMs: 30_001 }), /^backup warning \/b on n2 is 30 s behind.* volume/],
+  [withBucket({}, { behindMs: 30_001 }), /^backup warning s3:\/\/b\/p is 30 s behind.* network/],
+  [withBucket({}, { behindMs: 3_600_001 }), /^backup critical s3:\/\/b\/p is 60 min behind/],
+  [
+    withBucket({ failure: "HTTP 403" }, { behindMs: 45_000 }),
+    /^backup warning .* 45 s behind\. n1, n2, n3 cannot save backups: HTTP 403\. .* credentials\.$/,
+  ],
+  [
+    withBucket({ failure: "Wrong key", lacksKey: true }, { failure: "Slow", lacksKey: false }),
+    /^backup critical n2, n3 cannot save backups: Wrong key\. Give all members the same backup keys/,
+  ],
+  [
+    withBucket({ damaged: { count: 1, file: "s3://b/p/f" } }),
+    /^backup warning n1 skips a damaged backup: s3:\/\/b\/p\/f\. Check what else changes/,
+  ],
+  [
+    withBucket({ others: [OTHER] }),
+    /^backup warning .* remain on s3:\/\/b\/p \(.* run raftkv snapshot remove s3:\/\/b\/p --store ab\.$/,
+  ],
   [
     { backups: { intervalMs: 1, last: null, failures: [{ nodeId: "n2", reason: "Full" }] } },
     /^backup critical n2 cannot/,
@@ -112,6 +142,37 @@ Deno.test("findingsOf reports nothing for a healthy cluster, even from an earlie
   assertEquals(findingsOf(SOUND), []);
   const { memory: _memory, ...earlier } = SOUND;
   assertEquals(findingsOf({ ...earlier, nodes: [{ id: "n1", url: "", reachable: true }] }), []);
+});
+
+Deno.test("a target that is idle, or as late as a slow upload, gives no finding", () => {
+  for (const behindMs of [0, 30_000]) {
+    assertEquals(findingsOf({ ...SOUND, ...withBucket({}, { behindMs }) }), []);
+  }
+});
+
+Deno.test("each failing target has one finding, also at a member that reports only its last failure", () => {
+  const failures = [{ nodeId: "n1", reason: "Old" }, { nodeId: "n2", reason: "HTTP 500" }];
+  const { nodes } = withHost({
+    backups: { ...BUCKET, path: "/b", failure: "Full" },
+    bucket: { ...BUCKET, failure: "HTTP 500" },
+  });
+  const findings = findingsOf({ ...SOUND, ...withBackup(0, failures), nodes });
+  assertEquals(findings.map(({ problem, remedy }) => [problem, remedy.includes("volume")]), [
+    ["n1 cannot save backups: Old.", true],
+    ["n2 cannot save backups: Full.", true],
+    ["n2 cannot save backups: HTTP 500.", false],
+  ]);
+});
+
+Deno.test("raftkv status says once how far a shared bucket is behind, and why", () => {
+  const style = styleOf(new FakeSink(), { env: () => undefined });
+  const linesOf = (all: object, leader: object) =>
+    describeStatus({ ...SOUND, ...withBucket(all, leader) }, style).split("\n").slice(6);
+  assertEquals(linesOf({}, { behindMs: 0 }), ["s3://b/p is up to date"]);
+  assertEquals(linesOf({ failure: "HTTP 500" }, { behindMs: 4_500 }), [
+    "s3://b/p is 4 s behind",
+    "n1, n2, n3 cannot save backups: HTTP 500",
+  ]);
 });
 
 Deno.test("each kind of cluster problem produces exactly one finding with a remedy", () => {

@@ -78,7 +78,7 @@ export const CLUSTER_OPERATIONS = {
       memory: "Memory?",
       /** True if the responding node's disk is full or nearly full; absent otherwise. */
       shortOfRoom: "boolean?",
-      /** The state of scheduled backups; absent if no connected member has `--backup-dir`. */
+      /** The state of scheduled backups; absent if no connected member has a directory or bucket for them. */
       backups: "Backups?",
       /** When this node began to lack a leader, memory or disk space; absent if it lacks none. */
       since: "Onsets?",

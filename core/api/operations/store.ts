@@ -372,7 +372,7 @@ export const STORE_SHAPES = {
     failures: "BackupFailure[]",
   },
   LastBackup: {
-    /** The id of the member whose backup directory holds the backup. */
+    /** The id of the member that has the backup in its directory or bucket. */
     nodeId: "string",
     /** The number of milliseconds since the backup was taken. */
     ageMs: "integer",
@@ -382,13 +382,13 @@ export const STORE_SHAPES = {
   BackupDirectory: {
     /** The absolute path of the directory on the node's machine, or the URL of the bucket. */
     path: "string",
-    /** The number of backups of the running store in the directory. */
+    /** The number of backups of the running store there. */
     count: "integer",
     /** The number of backups that the node is configured to keep (`--backup-keep`). */
     keep: "integer",
     /** Whether there are fewer than `keep` backups because some were deleted to free space. */
     shortOfRoom: "boolean",
-    /** Backups that may not be of the running store, by store (at most 8). The node keeps them. */
+    /** Backups that are not of the running store, by store (at most 8). The node keeps them. */
     others: "OtherBackups[]",
     /** The backups of the running store that the node has found corrupt; absent if none are. */
     damaged: "DamagedBackups?",
@@ -412,7 +412,7 @@ export const STORE_SHAPES = {
     kind: "'other' | 'lost'",
     /** True if the running store was rolled back, and lacks writes that these backups hold. */
     setBack: "boolean?",
-    /** The number of backups of that store in the directory. */
+    /** The number of backups of that store there. */
     count: "integer",
     /** The path of the backup with the latest data, preferring one not known to be corrupt. */
     file: "string",
@@ -424,7 +424,7 @@ export const STORE_SHAPES = {
   BackupFailure: {
     /** The id of the member that failed to write a backup. */
     nodeId: "string",
-    /** Why the backup failed, followed by the path of the backup directory. */
+    /** Why the backup failed, followed by the directory or the bucket. */
     reason: "string",
   },
 } as const;

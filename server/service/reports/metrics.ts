@@ -167,10 +167,24 @@ function backupMetrics(sources: ReportSources): readonly string[] {
   const { intervalMs = 0, last = null, failures = [] } = clusterBackupStatus(sources) ?? {};
   const age: readonly Series[] = last === null ? [] : [[{}, last.ageMs / 1_000]];
   const isFailing = failures.some(({ nodeId }) => nodeId === sources.service.nodeId);
+  const { backups: directory, bucket } = sources.backups?.targets ?? {};
+  const lags = Object.entries({ directory, bucket }).flatMap(([target, summary]): Series[] =>
+    summary?.behindMs === undefined ? [] : [[{ target }, summary.behindMs / 1_000]]
+  );
   return [
     formatMetric("raftkv_backup_age_seconds", "The age of the cluster's newest backup.", age),
     formatMetric("raftkv_backup_interval_seconds", "The time between backups.", intervalMs / 1_000),
     formatMetric("raftkv_backup_failing", "Whether the node's last backup failed.", isFailing),
+    formatMetric(
+      "raftkv_backup_behind_seconds",
+      "How far this leader's directory or bucket is behind.",
+      lags,
+    ),
+    formatMetric(
+      "raftkv_backup_lacks_key",
+      "Whether the node has no key for the bucket's newest object.",
+      bucket?.lacksKey ?? false,
+    ),
   ];
 }
 

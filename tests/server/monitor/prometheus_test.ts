@@ -1,5 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Histogram } from "../../../server/monitor/prometheus.ts";
+import { metricsText } from "../../../server/service/reports/metrics.ts";
+import { FakeService } from "../fake_service.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { deployed, QUERIES, RULES } from "./deployed.ts";
 import { promtool } from "./promtool.ts";
@@ -33,6 +35,9 @@ const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
   RaftKVClockSkew: ['raftkv_network_peer_clock_skew_seconds{peer="n2"}', "0+0", "-5+0"],
   RaftKVBackupOverdue: ["raftkv_backup_age_seconds", "3700+0", "7300+0"],
   RaftKVBackupFailing: ["raftkv_backup_failing", "0+0", "1+0"],
+  RaftKVBackupBehind: ['raftkv_backup_behind_seconds{target="directory"}', "30+0", "31+0"],
+  RaftKVBackupFarBehind: ['raftkv_backup_behind_seconds{target="bucket"}', "5+0", "3601+0"],
+  RaftKVBackupKeyMissing: ["raftkv_backup_lacks_key", "0+0", "1+0"],
 };
 
 const BACKGROUND = [
@@ -90,6 +95,24 @@ Deno.test(
     await promtool(["check", "rules", directory.write("board.yml", board)]);
   },
 );
+
+Deno.test("the metrics give the lag of each target that the node keeps up to date, and a missing key", async () => {
+  const linesOf = async (directory: object, bucket: object) => {
+    const target = { path: "", count: 1, keep: 24, shortOfRoom: false, others: [] };
+    const backups = {
+      state: { intervalMs: 1, last: null, failure: null },
+      targets: { backups: { ...target, ...directory }, bucket: { ...target, ...bucket } },
+    };
+    const text = await metricsText({ ...new FakeService().reports.sources, backups });
+    return text.match(/^raftkv_backup_(?:behind|lacks).*/gm);
+  };
+  assertEquals(await linesOf({}, {}), ["raftkv_backup_lacks_key 0"]);
+  assertEquals(await linesOf({ behindMs: 0 }, { behindMs: 31_500, lacksKey: true }), [
+    'raftkv_backup_behind_seconds{target="directory"} 0',
+    'raftkv_backup_behind_seconds{target="bucket"} 31.5',
+    "raftkv_backup_lacks_key 1",
+  ]);
+});
 
 Deno.test("a histogram bucket counts durations up to and including its bound, in seconds", () => {
   const histogram = new Histogram();

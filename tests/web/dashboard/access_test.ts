@@ -1,4 +1,4 @@
-// Tokens and roles in the dashboard, and the age of the last backup.
+// Tokens and roles in the dashboard, and the state of the backups.
 
 import { assertEquals, assertFalse, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
@@ -23,6 +23,7 @@ Deno.test(
     };
     await signIn(site.root);
     await page.shows("#store", /Last good backup\s+\d+ s ago/);
+    await page.shows("#store", /Backup directory\s+up to date/);
     for (const name of ["Access", "New role"]) await page.click(name);
     await page.fill("Name", "shop");
     await page.fill("Prefixes to read", 'shop/\n\ndeno/app/["users"]');

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import type { ClusterStatusAnswer, HostJson, MemoryJson } from "@raftkv/core/api";
-import { type Finding, findingsOf } from "@raftkv/core/api/findings";
+import { backupTargetsOf, describeLag, type Finding, findingsOf } from "@raftkv/core/api/findings";
 import { RELEASE } from "@raftkv/core/api/release";
 import { readStale } from "../api/store.ts";
 import { countWithNoun, formatByteSize, formatDuration, formatInteger } from "../format.ts";
@@ -15,7 +15,7 @@ import { useStoreQuery } from "../ui/use_query.ts";
 
 /**
  * Shows the store's memory, disk use, key count, revision and version on the serving node, and the
- * last backup of any connected member.
+ * last backup of any connected member, and how far each target of the leader is behind.
  */
 export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }): JSX.Element {
   const { revision, compactRevision, permissions } = useSession().node;
@@ -47,6 +47,13 @@ export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }):
           backups={backups}
           level={findings.find(({ kind }) => kind === "backup")?.level}
         />
+        {backupTargetsOf(status).map(({ isBucket, behindMs, failure, path }) =>
+          behindMs !== undefined && (
+            <LabeledValue name={isBucket ? "Bucket" : "Backup directory"} note={failure ?? path}>
+              {describeLag(behindMs)}
+            </LabeledValue>
+          )
+        )}
       </dl>
     </Card>
   );
@@ -132,7 +139,7 @@ function LastBackup(
   { backups, level }: SeverityProps & { readonly backups: ClusterStatusAnswer["backups"] },
 ): JSX.Element {
   const { last, intervalMs = 0, failures = [] } = backups ?? {};
-  const note = backups === undefined ? "set RAFTKV_BACKUP_DIR" : [
+  const note = backups === undefined ? "set RAFTKV_BACKUP_URL or RAFTKV_BACKUP_DIR" : [
     last && `on ${last.nodeId}`,
     `every ${formatDuration(intervalMs)}`,
     failures.length > 0 && `${countWithNoun(failures.length, "node")} failed`,
