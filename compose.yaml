@@ -19,6 +19,15 @@ x-environment: &environment
   # No tokens, since the ports are published only on loopback. Add any other name that clients use.
   RAFTKV_ALLOW_UNAUTHENTICATED: localhost
   RAFTKV_BACKUP_DIR: /raftkv/backups
+  # These reach the nodes only if the shell or the file .env sets them: see docs/backup.md.
+  RAFTKV_BACKUP_URL:
+  RAFTKV_BACKUP_ENDPOINT:
+  RAFTKV_BACKUP_REGION:
+  RAFTKV_BACKUP_KEY:
+  RAFTKV_BACKUP_ACCESS_KEY_ID:
+  RAFTKV_BACKUP_SECRET_ACCESS_KEY:
+  RAFTKV_BACKUP_SESSION_TOKEN:
+  RAFTKV_RESTORE:
   RAFTKV_HEAL: "on"
   # The variable of --memory-share.
   RAFTKV_MEMORY_SHARE: 1/3

@@ -14,6 +14,15 @@ x-node: &node
 x-environment: &environment
   RAFTKV_CLUSTER: n1=https://n1:8001,n2=https://n2:8002,n3=https://n3:8003
   RAFTKV_BACKUP_DIR: /raftkv/backups
+  # These reach the nodes only if the shell or the file .env sets them: see docs/backup.md.
+  RAFTKV_BACKUP_URL:
+  RAFTKV_BACKUP_ENDPOINT:
+  RAFTKV_BACKUP_REGION:
+  RAFTKV_BACKUP_KEY:
+  RAFTKV_BACKUP_ACCESS_KEY_ID:
+  RAFTKV_BACKUP_SECRET_ACCESS_KEY:
+  RAFTKV_BACKUP_SESSION_TOKEN:
+  RAFTKV_RESTORE:
   RAFTKV_HEAL: "on"
   # The variable of --memory-share.
   RAFTKV_MEMORY_SHARE: 1/3

@@ -58,6 +58,8 @@ spec:
         - name: raftkv
           image: example.invalid/raftkv:0.1.0
           args: [serve, --stay]
+          # The settings of a bucket, if there is one: see docs/backup.md.
+          envFrom: [{ secretRef: { name: raftkv-bucket, optional: true } }]
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: RAFTKV_ID, value: $(POD) }
@@ -106,7 +108,7 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 4Gi }
-    # 25 backups of a full store. They outlive a lost data volume.
+    # 25 backups of a full store, or fewer and their log. They outlive a lost data volume.
     - metadata: { name: backups }
       spec:
         accessModes: [ReadWriteOnce]
