@@ -13,7 +13,8 @@ const SERVICE = z.strictObject({
   image: z.string().optional(),
   entrypoint: z.array(z.string()).optional(),
   command: z.array(z.string()).optional(),
-  environment: z.record(z.string(), z.string()).default({}),
+  /** A variable without a value is passed on if the operator has set it. */
+  environment: z.record(z.string(), z.string().nullable()).default({}),
   /** `127.0.0.1:8001:8001` */
   ports: z.array(z.string()).default([]),
   /** `VOLUME:PATH` or `VOLUME:PATH:ro` */

@@ -3,6 +3,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { cpSync } from "node:fs";
 import { dirname } from "node:path";
+import { parse } from "yaml";
 import { callLargePackage } from "../support/harness/large_package.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { CHECKOUT, read } from "../support/harness/checkout.ts";
@@ -52,6 +53,29 @@ Deno.test(
         assertEquals(services[name].environment.RAFTKV_HEAL, "on");
         assertEquals(services[name].environment.RAFTKV_MEMORY_SHARE, "1/3");
       }
+    }
+  },
+);
+
+Deno.test(
+  "[system] Compose passes the settings of a bucket and a restore from .env only if they are set",
+  needs("docker-compose", "docker-compose1.29"),
+  async () => {
+    using directory = new TemporaryDirectory();
+    const page = read("docs/backup.md");
+    const names = Array.from(page.matchAll(/^(RAFTKV_\w+)=/gm), ([, name]) => name);
+    assert(names.includes("RAFTKV_RESTORE") && names.includes("RAFTKV_BACKUP_KEY"));
+    const programs = { [oldFileOf("raftkv-closed")]: "docker-compose1.29" };
+    for (const file of [...Object.values(FILES), ...Object.keys(programs)]) {
+      cpSync(CHECKOUT + file, `${directory.path}/${file}`);
+      directory.write(`${dirname(file)}/.env`, names.map((name) => `${name}=given\n`).join(""));
+      const config = await shell(
+        `${programs[file] ?? "docker-compose"} -f ${file} config`,
+        directory.path,
+      );
+      const { environment } = parse(config).services.n2;
+      assertEquals(names.filter((name) => environment[name!] !== "given"), [], file);
+      assertEquals(environment.RAFTKV_BACKUP_SESSION_TOKEN, null, file);
     }
   },
 );
@@ -135,7 +159,7 @@ Deno.test(
       return { image, services: readServices(file), volumes };
     };
     await t.step(
-      "the nodes of compose.yaml serve, stop, stay healthy without a majority, and restart",
+      "the nodes of compose.yaml serve, stop, stay healthy without a majority, restart, and restore",
       async () => {
         await runScenario(new URL("./scenario.ts", import.meta.url), stageOf("compose.yaml"));
       },

@@ -4,7 +4,7 @@
 import { assert } from "@std/assert";
 import { badRenewal } from "./drills/bad_renewal.ts";
 import { backUpByHand, monitoringToken, secureOneNode } from "./drills/everyday.ts";
-import { allVolumes, deletedByMistake } from "./drills/going_back.ts";
+import { allVolumes, deletedByMistake, wrongMoment } from "./drills/going_back.ts";
 import { oneVolumeTwice, twoVolumes } from "./drills/lost_volumes.ts";
 import { ManualCluster } from "./drills/manual_cluster.ts";
 import { replaceThirdHost } from "./drills/new_host.ts";
@@ -19,6 +19,7 @@ const DRILLS = [
   oneVolumeTwice,
   twoVolumes,
   deletedByMistake,
+  wrongMoment,
   allVolumes,
   // It comes last, since the others need the third host.
   replaceThirdHost,

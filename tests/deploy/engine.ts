@@ -52,14 +52,27 @@ export class Container {
     return { code, output: this.log };
   }
 
+  /** The words that run the program after them in it. */
+  get execPrefix(): readonly string[] {
+    const [uid, gid] = this.#user.split(":");
+    return [
+      ...["env", "-i", ...this.#variables, "nsenter", `--target=${this.pid}`],
+      ...[
+        "--net",
+        "--pid",
+        "--mount",
+        "--root",
+        "--wd",
+        `--setuid=${uid}`,
+        `--setgid=${gid}`,
+        "--",
+      ],
+    ];
+  }
+
   /** Runs another program in it, as `docker exec` does. */
   async exec(command: readonly string[]): Promise<Ended> {
-    const [uid, gid] = this.#user.split(":");
-    const program = new Program("env", [
-      ...["-i", ...this.#variables, "nsenter", `--target=${this.pid}`],
-      ...["--net", "--pid", "--mount", "--root", "--wd", `--setuid=${uid}`, `--setgid=${gid}`],
-      ...["--", ...command],
-    ]);
+    const program = new Program("env", [...this.execPrefix, ...command]);
     const { code } = await program.ended;
     return { code, output: program.stdout + program.stderr };
   }

@@ -9,7 +9,7 @@ import { Servers } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";
 import { shell } from "./namespaces.ts";
 
-const BLOCKS = readBlocks("docs/containers.md", "Kubernetes");
+const BLOCKS = [...readBlocks("docs/containers.md", "Kubernetes"), ...readBlocks("docs/backup.md")];
 
 function blockWith(text: string): string {
   const block = BLOCKS.find((each) => each.includes(text));
@@ -66,11 +66,26 @@ Deno.test(
     }, PATIENCE);
     assertEquals(renewed, ["raftkv-1", "data-raftkv-1"]);
 
+    directory.write("bucket.env", "RAFTKV_BACKUP_URL=s3://bucket/prefix\n");
+    await run(blockWith("bucket.env"));
+    const ofPods = (path: string) =>
+      run(`kubectl -n raftkv get pods -o 'jsonpath={.items[*].spec.containers[0].${path}}'`);
+    const [secret] = (await ofPods("envFrom[0].secretRef.name")).split(" ");
+    await run(`kubectl -n raftkv get secret ${secret}`);
+
+    // No pod is ready, as while it waits to restore, and still all three get the setting.
+    await run(`store=5e1f\n${blockWith("RAFTKV_RESTORE=")}`);
+    const restoredBy = () => ofPods('env[?(@.name=="RAFTKV_RESTORE")].value');
+    await objects();
+    assertEquals(await restoredBy(), "5e1f 5e1f 5e1f");
+
     // Each step ends when the pods are there again.
-    for (const [step] of blockWith(" recover ").matchAll(/restart .*/g)) {
-      await run(`${blockWith("restart()")}\n${step}`);
+    const [functions, steps = ""] = blockWith(" recover ").split("\n(\n");
+    for (const [step] of steps.matchAll(/restart .*/g)) {
+      await run(`${functions}\n${step}`);
       await objects();
     }
+    assertEquals(await restoredBy(), "");
     assertEquals(await run("kubectl diff -f deploy/kubernetes.yaml"), "");
   },
 );

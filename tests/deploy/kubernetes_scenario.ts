@@ -123,22 +123,22 @@ async function restartAll(changes = {}): Promise<void> {
   for (const host of hosts) pods.set(host, await engine.start(host, changes));
 }
 
-/** Restores a scheduled backup as the manual does, but passes it through the volumes. */
+/** All pods lose their data, and come back from their backup volumes by the manual's variable. */
 async function restoreAll(): Promise<void> {
-  const lines = blocks.find((block) => block.includes("snapshot restore"))!;
-  const { clusterId } = JSON.parse(await raftkv(first, ["status", "--json"]));
-  const { path } = await until("a backup of the recovered cluster", async () => {
-    const last = JSON.parse(await raftkv(first, ["snapshot", "list", "--json"])).at(-1);
-    return last.clusterId === clusterId && last;
-  });
-  await pauseAll(lines);
+  const [, variable = ""] =
+    /statefulset\/raftkv (\w+)=/.exec(readBlocks("docs/backup.md").join()) ?? [];
+  await raftkv(first, ["put", "name", "restored"]);
+  const { storeId } = JSON.parse(await raftkv(first, ["status", "--json"]));
+  await until(
+    "the write to be backed up",
+    async () => (await raftkv(first, ["status"])).includes("up to date"),
+  );
+  for (const host of hosts) await pods.get(host)!.end("SIGKILL");
   for (const host of hosts) {
-    await evaluate(host, lines);
-    const file = path.replace("/raftkv/backups", `${first}-backups`);
-    await shell(`install -m 644 ${file} ${host}/latest`, volumes);
-    await raftkv(host, ["snapshot", "restore", "/raftkv/data/latest"]);
+    Deno.removeSync(`${volumes}/${host}`, { recursive: true });
+    await createVolume(host);
+    pods.set(host, await engine.start(host, { [variable]: storeId }));
   }
-  await restartAll();
   for (const host of hosts) await untilReady(host);
-  assertEquals(await raftkv(second, ["get", "name", "--raw"]), "RaftKV");
+  assertEquals(await raftkv(second, ["get", "name", "--raw"]), "restored");
 }

@@ -1,12 +1,15 @@
-// A scenario for `compose.yaml`, from `up` to a lost majority; `compose_test.ts` runs it in
+// A scenario for `compose.yaml`, from `up` to a lost majority and a restore; `compose_test.ts` runs it in
 // namespaces of its own.
 
-import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { readdirSync } from "node:fs";
+import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";
 import { until } from "../support/harness/until.ts";
+import { readBlocks } from "../support/harness/checkout.ts";
 import type { Service } from "./compose_file.ts";
 import { type Container, Engine } from "./engine.ts";
 import type { Image } from "./image.ts";
+import { shell } from "./namespaces.ts";
 
 /** Input of the scenario, as JSON in its first argument. */
 export interface Stage {
@@ -29,6 +32,7 @@ try {
   await loseMajority(left, other);
   await tellNonsense(leader, { proxy: left });
   await comeBack(left, [leader, other]);
+  await restore();
 } catch (error) {
   for (const [name, { log }] of nodes) console.error(`${name}:\n${log}`);
   throw error;
@@ -107,6 +111,32 @@ async function comeBack(left: string, others: readonly string[]): Promise<void> 
   for (const name of others) nodes.set(name, await engine.start(name));
   await until("the nodes to elect a leader again", () => clientOf(left).leader());
   assertEquals((await clientOf(left).get("name"))?.value, "RaftKV");
+}
+
+/** Restores a file. A node that waits is healthy. The old files then go. */
+async function restore(): Promise<void> {
+  const [save, copyIn, removeOld] = readBlocks("docs/containers.md", "Files in a container")[0]!
+    .split("docker compose exec -T n1 ").slice(1);
+  const follow = (line: string) =>
+    shell(`${nodes.get("n1")!.execPrefix.map((word) => `'${word}'`).join(" ")} ${line}`, volumes);
+  await follow(save!);
+  await follow(copyIn!);
+  await clientOf("n1").put("name", "a mistake");
+  await Promise.all(nodes.values().map((node) => node.end("SIGTERM")));
+  for (const name of nodes.keys()) {
+    const node = await engine.start(name, { RAFTKV_RESTORE: "/raftkv/backups/monday.backup" });
+    nodes.set(name, node);
+    await until("a healthy container", async () => (await node.exec(image.healthcheck)).code === 0);
+  }
+  assertEquals(
+    (await until("the restored store", () => clientOf("n3").get("name"))).value,
+    "RaftKV",
+  );
+  const hasOldFiles = () => readdirSync(`${volumes}/n1`).some((name) => name.includes(".before-"));
+  await until("n1 to serve", () => clientOf("n1").get("name"));
+  assert(hasOldFiles());
+  await follow(removeOld!);
+  assert(!hasOldFiles());
 }
 
 /** Returns the URL of a node's published port. */

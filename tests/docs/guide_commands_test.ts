@@ -61,7 +61,6 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
     ["FIRST_SECRET", "guestbook_hosts.ts"],
     ["HOST=10.0.0.1", "replicated_app_test.ts"],
     ["HOST=10.0.0.2", "guestbook_hosts.ts"],
-    ["snapshot restore", "replicated_app_operation_test.ts"],
   ].map(([has = "", file]) => ({
     document: "docs/guides/embedding.md",
     has,

@@ -47,10 +47,8 @@ export async function backUpByHand(cluster: ManualCluster): Promise<void> {
     cluster.follow("docs/backup.md", text, edit);
   await using kv = cluster.root();
   await kv.put("shop/open", "saved");
-  await follow("| gzip");
-  const inspected = await follow("curl -fsS -o");
-  const [sha256] = (await operate("sha256sum monday.backup")).split(" ");
-  assertStringIncludes(inspected, `SHA-256 ${sha256}`);
+  assertStringIncludes(await follow("| gzip"), "SHA-256");
+  await follow("save monday.backup");
 
   // The key is younger than the times in the manual, and a watch does not end by itself.
   const time = new Date().toISOString();

@@ -1,9 +1,9 @@
-// The drills of docs/backup.md: a deletion by mistake, and the loss of everything.
+// The drills of docs/backup.md: a deletion by mistake, the loss of everything, and a wrong moment.
 
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { put } from "@raftkv/client";
 import { until } from "../../support/harness/until.ts";
-import { operate } from "../hosts.ts";
+import { HOSTS, logOf, operate } from "../hosts.ts";
 import type { ManualCluster } from "./manual_cluster.ts";
 
 const KEYS = 50_000;
@@ -59,79 +59,106 @@ async function backUpFirstHost(revision: number): Promise<void> {
   });
 }
 
-/** All hosts lose their data and start an empty store. A scheduled backup brings the old one back. */
+/** All hosts lose their data. They found no empty store, and the setting brings the old one back. */
 export async function allVolumes(cluster: ManualCluster): Promise<void> {
-  let revokedAfter = 0;
-  const { storeId } = JSON.parse(await operate("raftkv status --json"));
+  const storeId = await leadFromFirstHost(cluster);
+  let backedUp = 0;
   const load = await cluster.underLoad(async () => {
     await using kv = cluster.root();
     await kv.auth.createToken("leaked", { roles: [] });
-    const { revision } = await kv.revisionAt({});
-    await backUpFirstHost(revision);
-    revokedAfter = (await kv.revisionAt({})).revision;
     await kv.auth.revokeToken("leaked");
+    backedUp = (await kv.revisionAt({})).revision;
+    await untilBackedUp(cluster);
     await Promise.all([1, 2, 3].map((host) => cluster.loseVolume(host)));
   });
-  await operate(`for n in 1 2 3; do ssh root@10.0.0.$n systemctl start raftkv; done
-    until raftkv status | grep 'last backup'; do sleep 1; done
-    until raftkv health | grep 'began empty'; do sleep 1; done
-    if raftkv health --fail-on critical; then exit 1; fi`);
+  await operate("for n in 1 2 3; do ssh root@10.0.0.$n systemctl start raftkv; done");
+  await until("the first host to refuse", () => logOf(HOSTS[0]).includes(`set to ${storeId}`));
 
-  const fetchBackup = (edit: (lines: string) => string) =>
-    cluster.follow("docs/backup.md", "> latest.backup", edit);
-  const refusal = await fetchBackup((lines) => `if {\n${lines}\n} 2>&1; then exit 1; fi`);
-  assertStringIncludes(refusal, `${storeId}: `);
-  await fetchBackup((lines) => lines.replace("--latest", `--latest --store ${storeId}`));
   // The third host has the settings of one that joined, and the second a volume of its own.
   await operate(`ssh root@10.0.0.3 "sed -i -e /^RAFTKV_ID=/d \\
-      -e 's|^RAFTKV_CLUSTER=.*|RAFTKV_JOIN=https://10.0.0.1:8001|' /etc/raftkv.env"
+      -e 's|^RAFTKV_CLUSTER=.*|RAFTKV_JOIN=$RAFTKV_ENDPOINTS|' /etc/raftkv.env"
     ssh root@10.0.0.2 mount --bind /var/lib/raftkv /var/lib/raftkv`);
-  await restoreFailsOnSecondHost(cluster);
-  const output = await cluster.follow("docs/backup.md", "< latest.backup");
-  const [, last] = /the last revision kept is (\d+), .*later writes may be gone/.exec(output) ?? [];
-  assert(last !== undefined, output);
-  assertStringIncludes(output, "tokens revoked since are valid again");
-  await cluster.settled();
-  await cluster.assertKept(load, Number(last));
-  // The next hour may have begun, with a backup after the revocation.
-  if (Number(last) <= revokedAfter) {
-    assertStringIncludes(await operate("raftkv token list"), "leaked");
-  }
-  await removeEarlierStores(cluster);
+  await restore(cluster, storeId);
+  await cluster.assertKept(load, backedUp);
+  assertNotMatch(await operate("raftkv token list"), /leaked/);
+  await removeEarlierStore(cluster, storeId);
 }
 
-/** The second host gets a truncated backup, in a shell that goes on after errors. No node starts. */
-async function restoreFailsOnSecondHost(cluster: ManualCluster): Promise<void> {
-  const output = await cluster.follow("docs/backup.md", "< latest.backup", (lines) =>
-    `(set +e
-    ssh() {
-      case "$*" in
-        root@10.0.0.2*"snapshot restore"*) head -c 100 | command ssh "$@" ;;
-        *) command ssh "$@" ;;
-      esac
-    }
-    ${lines}
-    echo "exit code $?")`);
-  assertEquals(output.match(/as node n\d|exit code \d+/g), ["as node n1", "exit code 5"], output);
-  await operate("for n in 1 2 3; do ssh root@10.0.0.$n flock --nonblock /var/log/lock true; done");
-}
+/** After a drill, the operator restores a moment of the running store, and then takes that back. */
+export async function wrongMoment(cluster: ManualCluster): Promise<void> {
+  const storeId = await leadFromFirstHost(cluster);
+  const valueNow = () => operate("raftkv get moment --raw");
+  await operate("raftkv put moment before");
+  await untilBackedUp(cluster);
+  const moment = new Date().toISOString();
+  await operate("raftkv put moment after");
+  await untilBackedUp(cluster);
 
-/** The backups of the lost store and of the empty one go, on each host, once the new store has its own. */
-async function removeEarlierStores(cluster: ManualCluster): Promise<void> {
-  await using kv = cluster.root();
-  const directories = async () => (await kv.status()).nodes.map(({ host }) => host?.backups);
-  const [first] = await until("a backup of the restored store on the first host", async () => {
-    const all = await directories();
-    return (all[0]?.count ?? 0) > 0 && all;
-  });
-  assertEquals(first!.others.map(({ kind }) => kind), ["other", "other"]);
-  for (const { store } of first!.others) {
-    // The other hosts write their first backup minutes later.
-    const edit = (lines: string) => `store=${store}\n${lines.replace("1 2 3", "1")}`;
-    await cluster.follow("docs/backup.md", "snapshot remove", edit);
-  }
-  await until(
-    "the first host to notice",
-    async () => (await directories())[0]?.others.length === 0,
+  await operate(
+    "mkdir drill; ssh root@10.0.0.1 tar -C /var/lib -cf - raftkv-backups | tar -C drill -xf -",
   );
+  const edit = (lines: string) =>
+    `store=${storeId}\n${lines.replaceAll("s3://bucket/prefix", "drill/raftkv-backups")}`;
+  await cluster.follow("docs/backup.md", "--data copy", edit);
+
+  await forEachHost("rm -f /var/lib/raftkv/*.before-*");
+  await restore(cluster, `${storeId}@${moment}`);
+  assertEquals(await valueNow(), "before");
+
+  await forEachHost("systemctl stop raftkv");
+  await forEachHost(`sed -i /^RAFTKV_RESTORE=/d /etc/raftkv.env && cd /var/lib/raftkv &&
+    find . -type f ! -name "*.before-*" -delete &&
+    for file in *.before-*; do mv $file \${file%.before-*}; done && systemctl start raftkv`);
+  await operate("for n in 1 2 3; do ready $n; done");
+  assertEquals(await valueNow(), "after");
+}
+
+function forEachHost(command: string): Promise<string> {
+  return operate(`for n in 1 2 3; do ssh root@10.0.0.$n '${command}'; done`);
+}
+
+async function restore(cluster: ManualCluster, value: string): Promise<void> {
+  await cluster.follow(
+    "docs/backup.md",
+    ">> /etc/raftkv.env",
+    (lines) => `store=${value}\n${lines}`,
+  );
+  await cluster.settled();
+}
+
+/** Makes the log go to the directory of the first host, and returns the id of the store. */
+async function leadFromFirstHost(cluster: ManualCluster): Promise<string> {
+  await using kv = cluster.root();
+  const { nodes, leaderId } = await kv.status();
+  const { id } = nodes.find(({ url }) => url.includes(HOSTS[0]))!;
+  if (id !== leaderId) await operate(`raftkv move-leader ${id}`);
+  return await until("the id of the store", async () => (await kv.status()).storeId);
+}
+
+/** Waits until the leader reports that its directory has all writes from before this call. */
+async function untilBackedUp(cluster: ManualCluster): Promise<void> {
+  await using kv = cluster.root();
+  const startMs = performance.now();
+  await until("the log to follow", async () => {
+    const waitedMs = performance.now() - startMs;
+    const { nodes } = await kv.status();
+    return nodes.some(({ host }) => (host?.backups?.behindMs ?? Infinity) < waitedMs);
+  });
+}
+
+/** The first host reports the backups of the lost store until the operator removes them. */
+async function removeEarlierStore(cluster: ManualCluster, storeId: string): Promise<void> {
+  await using kv = cluster.root();
+  const directory = async () =>
+    (await kv.status()).nodes.find(({ url }) => url.includes(HOSTS[0]))?.host?.backups;
+  const kindOfOld = async () =>
+    (await directory())?.others.find(({ store }) => store === storeId)?.kind;
+  await until("a backup of the restored store", async () => ((await directory())?.count ?? 0) > 0);
+  assertEquals(await until("the earlier store", kindOfOld), "other");
+  await cluster.follow(
+    "docs/backup.md",
+    "snapshot remove",
+    (lines) => `store=${storeId}\n${lines}`,
+  );
+  await until("the first host to notice", async () => await kindOfOld() === undefined);
 }

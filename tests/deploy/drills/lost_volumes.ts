@@ -39,7 +39,8 @@ export async function twoVolumes(cluster: ManualCluster): Promise<void> {
       assertEquals((await ask(`http://${host}:8001/readyz`)).status, 503);
     }
   });
-  assertStringIncludes(await cluster.follow("docs/backup.md", "--stale --node"), "possibly stale");
+  const save = "raftkv snapshot save last.backup --stale --node https://10.0.0.1:8001";
+  assertStringIncludes(await operate(save), "possibly stale");
   const output = await cluster.follow(PAGE, "recover --force-new-cluster");
   const [, last] = /the last revision kept is (\d+); later writes may be gone/.exec(output) ?? [];
   assert(last !== undefined, output);
