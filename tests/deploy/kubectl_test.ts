@@ -9,7 +9,10 @@ import { Servers } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";
 import { shell } from "./namespaces.ts";
 
-const BLOCKS = [...readBlocks("docs/containers.md", "Kubernetes"), ...readBlocks("docs/backup.md")];
+const BLOCKS = [
+  ...readBlocks("docs/containers.md", "Kubernetes"),
+  ...readBlocks("docs/backup.md").filter((block) => block.startsWith("kubectl ")),
+];
 
 function blockWith(text: string): string {
   const block = BLOCKS.find((each) => each.includes(text));
@@ -74,7 +77,7 @@ Deno.test(
     await run(`kubectl -n raftkv get secret ${secret}`);
 
     // No pod is ready, as while it waits to restore, and still all three get the setting.
-    await run(`store=5e1f\n${blockWith("RAFTKV_RESTORE=")}`);
+    await run(`store=5e1f\n${blockWith("statefulset/raftkv RAFTKV_RESTORE=")}`);
     const restoredBy = () => ofPods('env[?(@.name=="RAFTKV_RESTORE")].value');
     await objects();
     assertEquals(await restoredBy(), "5e1f 5e1f 5e1f");

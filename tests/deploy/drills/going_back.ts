@@ -72,7 +72,7 @@ export async function allVolumes(cluster: ManualCluster): Promise<void> {
     await Promise.all([1, 2, 3].map((host) => cluster.loseVolume(host)));
   });
   await operate("for n in 1 2 3; do ssh root@10.0.0.$n systemctl start raftkv; done");
-  await until("the first host to refuse", () => logOf(HOSTS[0]).includes(`set to ${storeId}`));
+  await until("a refusal", () => HOSTS.some((host) => logOf(host).includes(`set to ${storeId}`)));
 
   // The third host has the settings of one that joined, and the second a volume of its own.
   await operate(`ssh root@10.0.0.3 "sed -i -e /^RAFTKV_ID=/d \\
