@@ -15,13 +15,7 @@ import { describeFlagEnvAndOption } from "./setting_names.ts";
 import { stallFindings } from "./stall_findings.ts";
 import { HIGH_USAGE_FRACTION } from "../kv/memory/quota.ts";
 
-export {
-  backupTargetsOf,
-  describeLag,
-  describeTarget,
-  type TargetReport,
-  type TargetStatus,
-} from "./backups.ts";
+export { backupTargetsOf, describeLag, describeTarget } from "./backups.ts";
 export { describeFile } from "./stall_findings.ts";
 export type { Finding, Onset };
 

@@ -17,9 +17,12 @@ export async function clusterSteps(t: Deno.TestContext, wine: Wine): Promise<voi
   const raftkv = (line: string) =>
     wine.paste(`set RAFTKV_ENDPOINTS=${urls.join()}`, `deno task raftkv ${line}`);
   const stored = new Map<string, unknown>();
+  const env: Record<string, string> = {};
   const step = (name: string, work: (cluster: ConsoleProgram) => Promise<void>) =>
     t.step(name, async () => {
-      await using cluster = wine.start(["deno", "task", "cluster", "--ports", ports.join()]);
+      await using cluster = wine.start(["deno", "task", "cluster", "--ports", ports.join()], {
+        env,
+      });
       await cluster.shows("Ctrl-C stops");
       for (const url of urls) assertEquals(await contentsAt(url), stored);
       await work(cluster);
@@ -47,13 +50,7 @@ export async function clusterSteps(t: Deno.TestContext, wine: Wine): Promise<voi
     await raftkv("del name");
     await stop(cluster);
   });
-  Deno.removeSync(join(wine.clone, "data"), { recursive: true });
-  const members = IDS.map((id, at) => `${id}=${urls[at]}`).join();
-  for (const id of IDS) {
-    await raftkv(
-      `snapshot restore saved.backup --data data\\${id} --id ${id} --cluster ${members}`,
-    );
-  }
+  env.RAFTKV_RESTORE = "saved.backup";
   await step("a restore brings the data back", stop);
 }
 
