@@ -26,7 +26,7 @@ const DRILLS = [
 ];
 
 const { checkout, blocks, only }: Installation & { only?: string } = JSON.parse(Deno.args[0] ?? "");
-const chosen = DRILLS.filter(({ name }) => name === (only ?? name));
+const chosen = DRILLS.filter(({ name }) => only?.split(",").includes(name) ?? true);
 assert(chosen.length > 0, `DRILL must be one of ${DRILLS.map(({ name }) => name).join(", ")}`);
 
 await bootHosts(checkout);

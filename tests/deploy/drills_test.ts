@@ -1,4 +1,4 @@
-// The manual's drills on the manual's cluster. DRILL=name limits the second test to one of them.
+// The manual's drills on the manual's cluster. DRILL=name,name limits the second test to those.
 
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { BEFORE_RELEASE, needs } from "../support/needs.ts";

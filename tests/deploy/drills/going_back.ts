@@ -72,7 +72,7 @@ export async function allVolumes(cluster: ManualCluster): Promise<void> {
     await Promise.all([1, 2, 3].map((host) => cluster.loseVolume(host)));
   });
   await operate("for n in 1 2 3; do ssh root@10.0.0.$n systemctl start raftkv; done");
-  await until("a refusal", () => HOSTS.some((host) => logOf(host).includes(`set to ${storeId}`)));
+  await until("a refusal", () => HOSTS.some((host) => logOf(host).includes("has backups of")));
 
   // The third host has the settings of one that joined, and the second a volume of its own.
   await operate(`ssh root@10.0.0.3 "sed -i -e /^RAFTKV_ID=/d \\
@@ -104,6 +104,7 @@ export async function wrongMoment(cluster: ManualCluster): Promise<void> {
   await forEachHost("rm -f /var/lib/raftkv/*.before-*");
   await restore(cluster, `${storeId}@${moment}`);
   assertEquals(await valueNow(), "before");
+  const restoredId = await leadFromFirstHost(cluster);
 
   await forEachHost("systemctl stop raftkv");
   await forEachHost(`sed -i /^RAFTKV_RESTORE=/d /etc/raftkv.env && cd /var/lib/raftkv &&
@@ -111,6 +112,8 @@ export async function wrongMoment(cluster: ManualCluster): Promise<void> {
     for file in *.before-*; do mv $file \${file%.before-*}; done && systemctl start raftkv`);
   await operate("for n in 1 2 3; do ready $n; done");
   assertEquals(await valueNow(), "after");
+  await forEachHost(`! ls /var/lib/raftkv-backups | grep ${restoredId} ||
+    raftkv snapshot remove /var/lib/raftkv-backups --store ${restoredId} --yes`);
 }
 
 function forEachHost(command: string): Promise<string> {

@@ -9,7 +9,10 @@ export async function replaceThirdHost(cluster: ManualCluster): Promise<void> {
   await bootHost("10.0.0.4");
   await cluster.follow("docs/deployment.md", "useradd", (lines) => lines.replace("1 2 3", "4"));
   const load = await cluster.underLoad(async () => {
-    const members = await cluster.follow("docs/operations.md", "RAFTKV_REPLACES=n3");
+    await using kv = cluster.root();
+    const { id } = (await kv.members()).members.find(({ url }) => url.includes("10.0.0.3"))!;
+    const edit = (lines: string) => lines.replace("REPLACES=n3", `REPLACES=${id}`);
+    const members = await cluster.follow("docs/operations.md", "RAFTKV_REPLACES=n3", edit);
     assertMatch(members, /https:\/\/10\.0\.0\.4:8001 +voter/);
     const before = await cluster.settled();
     assertNotMatch(await operate("raftkv member list"), /10\.0\.0\.3/);
