@@ -76,7 +76,7 @@ export async function allVolumes(cluster: ManualCluster): Promise<void> {
 
   // The third host has the settings of one that joined, and the second a volume of its own.
   await operate(`ssh root@10.0.0.3 "sed -i -e /^RAFTKV_ID=/d \\
-      -e 's|^RAFTKV_CLUSTER=.*|RAFTKV_JOIN=$RAFTKV_ENDPOINTS|' /etc/raftkv.env"
+      -e 's|^RAFTKV_CLUSTER=.*|RAFTKV_JOIN=https://10.0.0.1:8001|' /etc/raftkv.env"
     ssh root@10.0.0.2 mount --bind /var/lib/raftkv /var/lib/raftkv`);
   await restore(cluster, storeId);
   await cluster.assertKept(load, backedUp);
@@ -113,7 +113,7 @@ export async function wrongMoment(cluster: ManualCluster): Promise<void> {
   await operate("for n in 1 2 3; do ready $n; done");
   assertEquals(await valueNow(), "after");
   await forEachHost(`! ls /var/lib/raftkv-backups | grep ${restoredId} ||
-    raftkv snapshot remove /var/lib/raftkv-backups --store ${restoredId} --yes`);
+    raftkv snapshot remove /var/lib/raftkv-backups --store ${restoredId} --force --yes`);
 }
 
 function forEachHost(command: string): Promise<string> {
