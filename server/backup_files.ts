@@ -36,10 +36,12 @@ export {
   type NewStore,
   type RestorableMachine,
 } from "./backups/new_store.ts";
+export { chainFrom } from "./backups/log_chain.ts";
+export { openTargets } from "./backups/open_targets.ts";
 export { type ReplayMachine, restoreState } from "./backups/replay.ts";
 export { findHistory, planRestore, type RestorePlan } from "./backups/restore_plan.ts";
 export { type StoreBackups, storesOf } from "./backups/stores.ts";
-export { BackupKeyError, type BackupTarget } from "./backups/target.ts";
+export { BackupGoneError, BackupKeyError, type BackupTarget } from "./backups/target.ts";
 export { RESTORE_SETTING } from "./config/restore_setting.ts";
 
 /** Returns a directory of this machine as a target. */

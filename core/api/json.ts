@@ -297,7 +297,7 @@ export interface HostJson extends TypeOf<"Host"> {
   /** The node's wall clock when it made this report, in milliseconds since 1970. */
   readonly timeMs: number;
   /**
-   * The state of the node's `--backup-dir`; absent without one, or until it reaches a majority.
+   * The state of the node's `--backup-dir`; absent without one, or until the node has checked it.
    * @see {@linkcode BackupDirectoryJson}
    */
   readonly backups?: TypeOf<"BackupDirectory">;
@@ -418,7 +418,7 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
   /** True if the responding node's disk is full or nearly full; absent otherwise. */
   readonly shortOfRoom?: boolean;
   /**
-   * The state of scheduled backups; absent if no connected member has `--backup-dir`.
+   * The state of scheduled backups; absent if no connected member has a directory or bucket for them.
    * @see {@linkcode BackupsJson}
    */
   readonly backups?: TypeOf<"Backups">;

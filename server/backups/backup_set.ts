@@ -116,19 +116,24 @@ export class BackupSet {
     return this.own.filter((backup) => !this.isDamaged(backup));
   }
 
-  /** The states in those of `rotated` that are not known to be damaged, with the keys of their files. */
+  /** The states in those of `rotated` that are not known to be damaged. */
   get points(): readonly StoredPoint[] {
     return this.rotated.flatMap((backup) => {
       const { path, revision, takenAtMs: timeMs } = backup;
       const { point } = this.#examined.get(path)!;
       if (point === undefined || this.isDamaged(backup)) return [];
-      return { ...this.#files.get(path), ...chainPointOf(point, { revision, timeMs }), path };
+      return { ...chainPointOf(point, { revision, timeMs }), path };
     });
   }
 
   /** Whether the newest of `points` has been verified, so that the log before it is not needed. */
   get isNewestVerified(): boolean {
     return this.#examined.get(this.points.at(-1)?.path ?? "")?.verifiedBytes !== undefined;
+  }
+
+  /** Whether the newest of `intact` has a key other than the first. */
+  get hasEarlierKey(): boolean {
+    return this.#files.get(this.intact.at(-1)?.path ?? "")?.key === "earlier";
   }
 
   /** The newest backup of the store, if the node has no key for it. */
@@ -416,18 +421,18 @@ export class BackupSet {
 
   /**
    * Passes chunks through and pauses for the scheduler around each, so that encoding or decoding a
-   * backup does not block the thread.
+   * backup does not block the thread. A pause for every chunk would let heavy writes starve it.
    */
   async *#paced(
     chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
     const { host: { scheduler }, signal, onProgress } = this.#options;
     for await (const chunk of chunks) {
-      await scheduler.pause();
+      if (scheduler.isSpent) await scheduler.pause();
       signal.throwIfAborted();
       onProgress();
       yield chunk;
-      await scheduler.pause();
+      if (scheduler.isSpent) await scheduler.pause();
     }
   }
 }

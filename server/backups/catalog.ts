@@ -137,7 +137,7 @@ function splitIntoLines(all: readonly (Base | LogPiece)[]) {
 }
 
 /** A stretch of time in which each moment can be restored. */
-export interface Span {
+interface Span {
   /** Its first moment, in milliseconds since 1970. */
   readonly fromMs: number;
   /** Its last known moment. The last span of a history also serves all later ones. */

@@ -1,11 +1,12 @@
 // A directory as a target. Its backups are plain files, which only their owner can read.
 
 import { dirname, join } from "node:path";
+import { concatBytes } from "@raftkv/core/bytes";
 import { BYTES_BETWEEN_SYNCS } from "@raftkv/storage";
-import type { Disk, Host } from "../host/host.ts";
+import type { Disk, FileWriter, Host } from "../host/host.ts";
 import { BackupGoneError, type BackupTarget, type Chunks, type Folder } from "./target.ts";
 
-const CHUNK_BYTES = 65_536;
+const CHUNK_BYTES = 262_144;
 const DRAFT_NAME_PATTERN = /^raftkv-[\da-f-]{36}\.partial$/;
 /** A temporary file that was not written to for this long counts as abandoned. */
 const DRAFT_AGE_MS_MAX = 1_800_000;
@@ -103,25 +104,22 @@ async function writeSynced(
   { disk, path }: { readonly disk: Disk; readonly path: string },
 ): Promise<void> {
   using file = await disk.openWriter(path, "replace");
-  for await (const chunk of withSyncPoints(chunks)) {
-    await (chunk === null ? file.sync() : file.write(chunk));
+  // Each call of the disk waits for a turn of the event loop, which takes long under load.
+  const held: Uint8Array[] = [];
+  let heldBytes = 0;
+  for await (const chunk of chunks) {
+    held.push(chunk);
+    if ((heldBytes += chunk.length) < BYTES_BETWEEN_SYNCS) continue;
+    await writeAndSync(file, held.splice(0));
+    heldBytes = 0;
   }
+  await writeAndSync(file, held);
 }
 
-/** Yields the bytes, and null after each `BYTES_BETWEEN_SYNCS` of them and at the end. */
-async function* withSyncPoints(chunks: Chunks): AsyncGenerator<Uint8Array | null> {
-  let unsyncedBytes = 0;
-  for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; at += BYTES_BETWEEN_SYNCS) {
-      const part = chunk.subarray(at, at + BYTES_BETWEEN_SYNCS);
-      yield part;
-      unsyncedBytes += part.length;
-      if (unsyncedBytes < BYTES_BETWEEN_SYNCS) continue;
-      yield null;
-      unsyncedBytes = 0;
-    }
-  }
-  yield null;
+async function writeAndSync(file: FileWriter, chunks: readonly Uint8Array[]): Promise<void> {
+  const bytes = chunks.length === 1 ? chunks[0]! : concatBytes(chunks);
+  await file.write(bytes);
+  await file.sync();
 }
 
 async function* readChunks(disk: Disk, path: string): AsyncGenerator<Uint8Array> {

@@ -21,8 +21,8 @@ import {
 /** The time between two uploads. It sets what a restore loses, and what a bucket costs. */
 const UPLOAD_INTERVAL_MS = 5_000;
 const RETRY_BACKOFF = { delayMsBase: 1_000, delayMsMax: 30_000 };
-/** The entries that are read and encoded between two pauses for other work. */
-const READ_BYTES = 262_144;
+/** The entries that are read and encoded between two pauses for other work: so many, or more if small. */
+const READ = { entries: 1_024, bytesMin: 262_144 };
 const DURABLE_POLL_MS = 50;
 
 /** The node whose log is copied. */
@@ -45,7 +45,7 @@ export interface LogSource {
 }
 
 /** The target of the log. */
-export interface LogSink {
+interface LogSink {
   /** Whether the target still has a file, as far as it can tell without a request. */
   has(point: StoredPoint): Promise<boolean>;
   /** Lists the target, and returns the newest state of the node's history that a restore reaches. */
@@ -230,9 +230,13 @@ export class LogFollower {
     const { host, replica, store } = this.#source;
     // Until then, the disk may still have the entries of an earlier leader at these indexes.
     while (replica.durableIndex < last) await sleep(host.clock, DURABLE_POLL_MS, this.#signal);
-    for (let first = afterIndex + 1 as LogIndex; first <= last;) {
-      const entries = await store.readEntries({ first, last, bytesMax: READ_BYTES });
+    for (let first = afterIndex + 1 as LogIndex, bytesMax = READ.bytesMin; first <= last;) {
+      const entries = await store.readEntries({ first, last, bytesMax });
       if (entries.length === 0 || entries.some(isCorrupt)) return;
+      bytesMax = Math.max(
+        READ.bytesMin,
+        Math.min(bytesMax * READ.entries / entries.length, OBJECT_BYTES / 2),
+      );
       await host.scheduler.pause();
       this.#signal.throwIfAborted();
       yield entries as readonly Entry[];

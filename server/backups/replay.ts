@@ -26,7 +26,7 @@ export interface ReplayMachine extends Partial<Disposable> {
 }
 
 /** The surroundings of a replay. */
-export interface ReplayOptions<Machine> {
+interface ReplayOptions<Machine> {
   /** Returns a state machine in its initial state. */
   readonly createMachine: () => Machine;
   /** Awaited after each chunk and each piece, with the bytes so far. It may throw to end the replay. */
@@ -34,7 +34,7 @@ export interface ReplayOptions<Machine> {
 }
 
 /** A state that was restored into memory. */
-export interface ReplayedState<Machine> {
+interface ReplayedState<Machine> {
   /** The machine that holds it. */
   readonly machine: Machine;
   /** Its last entry. */

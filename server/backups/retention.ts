@@ -2,9 +2,10 @@
 // beside them into the space of one more. In a directory, both give way to the node's data. Age alone
 // deletes nothing.
 
+import type { ContentStatus } from "@raftkv/core/replica";
+import type { Host } from "../host/host.ts";
 import type { BackupSet } from "./backup_set.ts";
-import { spareBytesBesideData } from "./disk_space.ts";
-import type { BackedUpNode } from "./schedule.ts";
+import { type DataDirectorySpaceNeeds, spareBytesBesideData } from "./disk_space.ts";
 import type { StoredLog } from "./stored_log.ts";
 import type { BackupTarget } from "./target.ts";
 
@@ -14,8 +15,18 @@ const LOG_BYTES_MIN = { local: 16_777_216, remote: 1_073_741_824 };
 const NO_SPACE_MESSAGE =
   "Skipped: A backup would fill the disk, or take the space that the log needs";
 
-interface RetentionOptions
-  extends Pick<BackedUpNode, "keep" | "contents" | "sizeBytesMax" | "dataNeeds" | "host"> {
+/** The node whose backups a target keeps, as far as their space depends on it. */
+export interface RetainingNode {
+  readonly host: Host;
+  readonly keep: number;
+  readonly contents: ContentStatus;
+  /** Returns the size of the store, which no backup of it exceeds. */
+  readonly sizeBytesMax: () => number;
+  /** Returns the needs of the data directory; null if the node has none. */
+  readonly dataNeeds: () => DataDirectorySpaceNeeds | null;
+}
+
+interface RetentionOptions extends RetainingNode {
   readonly target: BackupTarget;
   readonly backups: BackupSet;
   readonly log: StoredLog;

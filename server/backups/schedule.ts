@@ -8,33 +8,26 @@
 import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
 import type { BackupState, NodeId } from "@raftkv/core/raft";
-import type { ContentStatus } from "@raftkv/core/replica";
 import { isOutOfSpace, Mutex, NoSpaceError } from "@raftkv/storage";
-import type { BackupConfig } from "../config/backup_settings.ts";
 import type { Timer } from "../host/host.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { AdminService, ServingNode, StoreView } from "../service/services.ts";
 import { type BackedUpStateMachine, BackupSet } from "./backup_set.ts";
-import type { DataDirectorySpaceNeeds } from "./disk_space.ts";
 import { chainPointOf, type LogPiece, parsePieceNames, type StoredPoint } from "./log_chain.ts";
 import { LogFollower, type LogSource } from "./log_follower.ts";
 import { summarizeOtherStoresBackups } from "./other_stores.ts";
-import { Retention } from "./retention.ts";
+import { type RetainingNode, Retention } from "./retention.ts";
 import { StoredLog } from "./stored_log.ts";
 import { BackupKeyError, type BackupTarget, describeTargetFailure, pathIn } from "./target.ts";
 
 /** The node whose backups a target keeps. */
-export interface BackedUpNode extends Pick<BackupConfig, "intervalMs" | "keep">, LogSource {
+export interface BackedUpNode extends LogSource, RetainingNode {
+  readonly intervalMs: number;
   readonly service: Pick<ServingNode, "nodeId" | "members">;
   readonly admin: Pick<AdminService, "capture">;
   /** Captures the node's own state without asking a majority; null while it installs a snapshot. */
   readonly captureOwn: () => StoreView | null;
   readonly machine: BackedUpStateMachine & LogSource["machine"];
-  readonly contents: ContentStatus;
-  /** Returns the size of the store, which no backup of it exceeds. */
-  readonly sizeBytesMax: () => number;
-  /** Returns the needs of the data directory; null if the node has none. */
-  readonly dataNeeds: () => DataDirectorySpaceNeeds | null;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
@@ -236,8 +229,7 @@ export class ScheduledBackups {
     this.#updateLog();
     const paths = this.#backups.intact.map(({ path }) => path).join();
     this.#reviewed = { atMs: clock.nowMs(), keyId: target.keyId, paths };
-    // A new key begins with a backup, so that the earlier one can be dropped some day.
-    const end = this.#backups.points.at(-1)?.key === "earlier" ? null : this.#log.end;
+    const { end } = this.#log;
     if ((end?.index ?? 0) < (uploaded?.index ?? 0)) this.follower.forget();
     return end;
   }
@@ -268,7 +260,8 @@ export class ScheduledBackups {
     const members = service.members();
     const place = members.findIndex(({ id }) => id === service.nodeId);
     const isFirst = replica.role === "leader" || members.length === 1;
-    if (isFirst && this.#retention.isLogTooLong) return true;
+    // A new key begins with a backup, so that the earlier one can be dropped some day.
+    if (isFirst && (this.#retention.isLogTooLong || this.#backups.hasEarlierKey)) return true;
     const slot = isFirst ? 0 : 1 + place % (MEMBER_SLOTS_PER_INTERVAL - 1);
     const waitedMs = Math.min(
       clock.dateMs() % intervalMs,

@@ -45,7 +45,7 @@ export async function forceNewCluster(
       const member = memberWithResolvedUrl({ ...settings, id }, members);
       rebuilt = await buildInitialDataFromStorage(store, { clusterId, member, nowMs });
       // The new log shows no peers, and the survivor may keep `--join` in its settings.
-      if (members.length > 1) await writeHadPeers(directory);
+      await writeHadPeers(directory);
       return rebuilt.initialData;
     },
   });

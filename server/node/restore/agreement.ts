@@ -18,7 +18,7 @@ import * as z from "zod";
  * - `exact`: it has the moment.
  * - `blocked`: it knows of a reason against any restore.
  */
-export const FITS = ["none", "older", "gap", "exact", "blocked"] as const;
+const FITS = ["none", "older", "gap", "exact", "blocked"] as const;
 
 const POSITION_SCHEMA = z.object({
   index: z.int().transform((index) => index as LogIndex),
@@ -56,7 +56,7 @@ export const OFFER_SCHEMA = z.object({
 export type Offer = z.infer<typeof OFFER_SCHEMA>;
 
 /** The next step of a member: `fail` with the error that it has, or `refuse` with a reason. */
-export type RestoreStep =
+type RestoreStep =
   | { readonly kind: "restore" }
   | { readonly kind: "fail" }
   | { readonly kind: "wait"; readonly reason: string }

@@ -26,7 +26,13 @@ import { requireSecretForRestoredTokens } from "../access_checks.ts";
 import type { ReplicatedMachine } from "../replicated_machine.ts";
 import { ownUrlOf, progressReporter, type StartContext } from "../start_mode.ts";
 import { decideRestore, type Offer } from "./agreement.ts";
-import { type Candidate, findCandidate, nullIfDamaged, readSurvivor } from "./local_sources.ts";
+import {
+  type Candidate,
+  findCandidate,
+  nullIfDamaged,
+  readSurvivor,
+  type Survivor,
+} from "./local_sources.ts";
 import { type RestoredCluster, type Survey, surveyMembers } from "./survey.ts";
 
 const POLL_BACKOFF = { delayMsBase: 100, delayMsMax: 1_000 };
@@ -66,7 +72,7 @@ interface RestoreParts {
   readonly source: RestoreSource;
   readonly directory: Directory;
   readonly candidate: Candidate;
-  readonly survivor: Awaited<ReturnType<typeof readSurvivor>> | null;
+  readonly survivor: Survivor | null;
 }
 
 /** Thrown to give up a restore whose conditions have changed while it was being prepared. */

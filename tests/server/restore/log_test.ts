@@ -169,7 +169,7 @@ Deno.test(
     const moment = await lab.moment();
     const next = "n".repeat(32);
     const both = { ...IN_BUCKET, BACKUP_KEY: `${next}\n${KEY}` };
-    await lab.run([lab.one], both).then(() => lab.untilUploaded());
+    await lab.run([lab.one], both).then(() => lab.world.sleep(11_000));
     assert(lab.one.events.some(({ kind }) => kind === "backup_saved"));
     await lab.client().put("a", 2);
     await lab.one.stop();
