@@ -1,8 +1,7 @@
 // Recognizes the URLs of buckets on a command line. To the file system, `s3://a/b` is the path `s3:/a/b`.
 
-import { flagsOf, type LeafCommand } from "../command.ts";
+import { flagsOf, type Invocation, type LeafCommand } from "../command.ts";
 import { UsageError } from "../failures.ts";
-import type { ParsedLine } from "./arguments.ts";
 
 /** Whether an argument names a bucket, or a backup in one. */
 export function isBucketUrl(argument: string): boolean {
@@ -16,7 +15,9 @@ export function isBucketUrl(argument: string): boolean {
  */
 export async function refuseBucketsAsPaths(
   command: LeafCommand,
-  { positionals, flags }: ParsedLine,
+  { positionals, flags }:
+    & { readonly positionals: readonly string[] }
+    & Pick<Invocation<string, string>, "flags">,
 ): Promise<void> {
   const words = command.usage?.split(" ") ?? [];
   const given = [

@@ -301,6 +301,11 @@ export interface HostJson extends TypeOf<"Host"> {
    * @see {@linkcode BackupDirectoryJson}
    */
   readonly backups?: TypeOf<"BackupDirectory">;
+  /**
+   * The same for the node's `--backup-url`.
+   * @see {@linkcode BackupDirectoryJson}
+   */
+  readonly bucket?: TypeOf<"BackupDirectory">;
   /** The certificate in the node's chain that expires first; absent without TLS. */
   readonly certificate?: {
     /** The subject of the certificate. */
