@@ -10,6 +10,8 @@ import { seal, unseal } from "./system_seal.ts";
 /** A response, with its whole body. */
 interface BucketResponse {
   readonly status: number;
+  /** Whether it is a success, and not the web page of a proxy or of another server. */
+  readonly isOk: boolean;
   readonly headers: Headers;
   readonly bytes: Uint8Array;
 }
@@ -42,13 +44,15 @@ export class SystemBucket implements Bucket {
     const body = await seal(bytes, { name, key });
     // Some providers check no other digest of the body.
     const headers = { "content-md5": createHash("md5").update(body).digest("base64") };
-    const response = await this.#send("PUT", this.#pathOf(name), { body, headers, signal });
-    if (response.status !== 200 || !response.headers.has("etag")) throw failureOf(response);
+    const response = await this.#send("PUT", this.#pathOf(name), { body, headers, signal })
+      // A large heap is collected so rarely that such buffers would add up to hundreds of megabytes.
+      .finally(() => body.buffer.transfer(0));
+    if (!response.isOk || !response.headers.has("etag")) throw failureOf(response);
   }
 
   async get(name: string, { key, signal }: KeyedRequest): ReturnType<Bucket["get"]> {
     const response = await this.#send("GET", this.#pathOf(name), { signal });
-    if (response.status === 200) return await unseal(response.bytes, { name, key }) ?? "damaged";
+    if (response.isOk) return await unseal(response.bytes, { name, key }) ?? "damaged";
     if (errorCodeOf(response) === "NoSuchKey") return "missing";
     throw failureOf(response);
   }
@@ -65,7 +69,7 @@ export class SystemBucket implements Bucket {
     const isLast = textOf(xml, "IsTruncated") === "false";
     // Anything else, such as a web page, must not pass for an empty bucket.
     const isWhole = xml.includes("</ListBucketResult>") && (isLast || next !== null);
-    if (response.status !== 200 || !isWhole) throw failureOf(response);
+    if (!response.isOk || !isWhole) throw failureOf(response);
     const objects = xml.split("<Contents>").slice(1).map((item) => ({
       name: textOf(item, "Key").slice(prefix.length),
       sizeBytes: Number(textOf(item, "Size")),
@@ -76,7 +80,7 @@ export class SystemBucket implements Bucket {
 
   async remove(name: string, { signal }: { readonly signal: AbortSignal }): Promise<void> {
     const response = await this.#send("DELETE", this.#pathOf(name), { signal });
-    if (response.status >= 300 && errorCodeOf(response) !== "NoSuchKey") throw failureOf(response);
+    if (!response.isOk && errorCodeOf(response) !== "NoSuchKey") throw failureOf(response);
   }
 
   #pathOf(name: string): string {
@@ -111,7 +115,9 @@ export class SystemBucket implements Bucket {
         redirect: "manual",
         signal,
       });
-      return { status: response.status, headers: response.headers, bytes: await response.bytes() };
+      const { ok, status, headers } = response;
+      const isOk = ok && !headers.get("content-type")?.includes("html");
+      return { status, isOk, headers, bytes: await response.bytes() };
     } catch (error) {
       signal.throwIfAborted();
       const cause = errorMessageOf(error instanceof Error ? error.cause ?? error : error);

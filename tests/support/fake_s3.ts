@@ -48,10 +48,10 @@ export class FakeS3 implements AsyncDisposable {
   pageSize = 1_000;
   /** The only access key that the server knows. */
   accessKeyId = "fake-access-key-id";
-  readonly #stopped = Promise.withResolvers<Response>();
+  readonly #stopped = Promise.withResolvers<void>();
   readonly #server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
-    (request) => Promise.race([this.#onRequest(request), this.#stopped.promise]),
+    (request) => Promise.race([this.#onRequest(request), this.hang()]),
   );
 
   get endpoint(): string {
@@ -83,11 +83,11 @@ export class FakeS3 implements AsyncDisposable {
 
   /** Returns a response that comes only when the server stops: `s3.hook = () => s3.hang()`. */
   hang(): Promise<Response> {
-    return this.#stopped.promise;
+    return this.#stopped.promise.then(() => s3Error(503, "ServiceUnavailable"));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#stopped.resolve(s3Error(503, "ServiceUnavailable"));
+    this.#stopped.resolve();
     await this.#server.shutdown();
   }
 
