@@ -35,7 +35,16 @@ function assertRefused(given: Given, source: string): void {
   assert(error.message.startsWith(`${source}: `), error.message);
 }
 
+/** Returns the flags that a bucket needs besides one setting. */
+function bucketFlagsWithout(name: string, keyFile: string): ConfigSources["flags"] {
+  const files = Object.fromEntries(BUCKET_SECRETS.map((each) => [`${each}-file`, keyFile]));
+  return { "backup-url": "s3://z", ...files, [name]: undefined, [`${name}-file`]: undefined };
+}
+
 const SECRET = "correct horse battery";
+const BACKUP_KEY = "the-backup-key-0123456789abcdefghij";
+const BUCKET_SECRETS = ["key", "access-key-id", "secret-access-key", "session-token"]
+  .map((name) => `backup-${name}`);
 const CLUSTER = "n1=http://10.0.0.1:8001,n2=http://10.0.0.2:8001,n3=http://10.0.0.3:8001";
 
 Deno.test("the default configuration is a single node that listens on 127.0.0.1:8001", () => {
@@ -69,6 +78,7 @@ Deno.test("a node takes its own URL from its entry in --cluster", () => {
 
 Deno.test("for every setting, flags override environment variables, which override the config file", () => {
   using files = new TemporaryDirectory();
+  const keyFiles = ["k1", "k2", "k3"].map((name) => files.write(name, BACKUP_KEY));
   const values: Readonly<Record<string, readonly [string, string, string]>> = {
     id: ["a", "b", "c"],
     listen: ["127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"],
@@ -99,6 +109,14 @@ Deno.test("for every setting, flags override environment variables, which overri
     "snapshot-log-bytes-min": ["1", "2", "3"],
     "cluster-version-max": ["11", "11", "11"],
     "backup-dir": ["a", "b", "c"],
+    "backup-url": ["s3://a", "s3://b", "s3://c"],
+    "backup-endpoint": ["http://a.test", "http://b.test", "http://c.test"],
+    "backup-region": ["a", "b", "c"],
+    ...Object.fromEntries(BUCKET_SECRETS.flatMap((name) => [
+      [name, ["not a flag", `${BACKUP_KEY}2`, `${BACKUP_KEY}3`]],
+      [`${name}-file`, keyFiles],
+    ])),
+    restore: ["a.backup", "b.backup", "c.backup"],
     "backup-interval-ms": ["1001", "1002", "1003"],
     "backup-keep": ["1", "2", "3"],
     "memory-bytes": ["2000001", "2000002", "2000003"],
@@ -121,7 +139,7 @@ Deno.test("for every setting, flags override environment variables, which overri
   };
   assertEquals(Object.keys(values).sort(), NODE_SETTINGS.map(({ name }) => name).sort());
   for (const [name, [flag, variable, field]] of Object.entries(values)) {
-    const isSecret = name === "secret" || name === "root-token";
+    const isSecret = ["secret", "root-token", ...BUCKET_SECRETS].includes(name);
     const all = {
       flags: isSecret ? {} : { [name]: flag },
       env: { [variableOf(name)]: variable },
@@ -133,7 +151,7 @@ Deno.test("for every setting, flags override environment variables, which overri
     const rest = name === "replaces"
       ? { join: "http://a.test" }
       : name.startsWith("backup-") && name !== "backup-dir"
-      ? { "backup-dir": "backups" }
+      ? bucketFlagsWithout(name, keyFiles[0]!)
       : name.startsWith("tls-")
       ? { "tls-cert": "x", "tls-key": "x", "tls-ca": "x", [name]: undefined }
       : {};
@@ -147,7 +165,7 @@ Deno.test("for every setting, flags override environment variables, which overri
     ].map(show);
     assertEquals(shown, alone, name);
     assertEquals(
-      new Set([...shown, name.startsWith("tls-") ? JSON.stringify(load({})) : show({})]).size,
+      new Set([...shown, /^(?:tls|backup)-/.test(name) ? JSON.stringify(load({})) : show({})]).size,
       ["heal", "etcd-open-member-list", "etcd-unasked-progress", "cluster-version-max"].includes(
           name,
         )

@@ -11,6 +11,7 @@ import { heavy } from "../../support/heavy.ts";
 
 const TOKEN = "a-token-with-all-rights";
 const SECRET = "a secret of the members";
+const BACKUP_KEY = "the-backup-key-0123456789abcdefghij";
 
 type SettingOption = Exclude<
   keyof OpenOptions,
@@ -42,6 +43,18 @@ const SAMPLES: { readonly [Name in SettingOption]: readonly [OpenOptions[Name], 
   electionTimeoutMsMax: [5_000, "5000"],
   leaseDriftMs: [10, "10"],
   backupDir: ["/srv/other", "/srv/other"],
+  backupUrl: ["s3://bucket/other", "s3://bucket/other"],
+  backupEndpoint: ["https://s3.test", "https://s3.test"],
+  backupRegion: ["auto", "auto"],
+  backupKey: [BACKUP_KEY, BACKUP_KEY],
+  backupKeyFile: ["key", "key"],
+  backupAccessKeyId: ["id", "id"],
+  backupAccessKeyIdFile: ["id", "id"],
+  backupSecretAccessKey: ["secret", "secret"],
+  backupSecretAccessKeyFile: ["secret", "secret"],
+  backupSessionToken: ["token", "token"],
+  backupSessionTokenFile: ["token", "token"],
+  restore: ["5e1f09c3a7d24b68@2027-01-04T09:30:00Z", "5e1f09c3a7d24b68@2027-01-04T09:30:00Z"],
   backupIntervalMs: [2_000, "2000"],
   backupKeep: [2, "2"],
   memoryBytes: ["2GiB", "2147483648"],
@@ -90,19 +103,27 @@ Deno.test("node settings and typed OpenOptions fields correspond one to one", ()
 });
 
 Deno.test("each option gives the same config as its flag, whether passed directly or in settings in kebab or camel case", () => {
+  using directory = new TemporaryDirectory();
+  const secretFile = directory.write("secret", BACKUP_KEY);
   const base = {
     data: "/srv/base",
+    "backup-url": "s3://bucket/base",
+    "backup-key-file": secretFile,
+    "backup-access-key-id-file": secretFile,
+    "backup-secret-access-key-file": secretFile,
     "backup-dir": "/srv/backups",
     "tls-cert": "n1.crt",
     "tls-key": "n1.key",
     "tls-ca": "ca.crt",
   };
-  // The next tests give these three, which are no flags or read a file.
+  // The next tests give those that are no flags, and the file of the cluster secret.
   const flagged = NODE_SETTINGS.filter(({ name, isSecret }) => !isSecret && name !== "secret-file");
   for (const setting of flagged) {
     const { name } = setting;
     const option = optionNameOfSetting(setting) as SettingOption;
-    const [value, text] = SAMPLES[option];
+    const [value, text] = /^backup-.*-file$/.test(name)
+      ? [directory.write(name, BACKUP_KEY), `${directory.path}/${name}`]
+      : SAMPLES[option];
     const needed = name === "replaces" ? { ...base, join: "https://a.test" } : base;
     const expected = loadNodeConfig({ flags: { ...needed, [name]: text }, env: {}, file: null });
     const others = Object.fromEntries(Object.entries(needed).filter(([each]) => each !== name));
@@ -118,6 +139,24 @@ Deno.test("each option gives the same config as its flag, whether passed directl
       assertEquals(nodeSetupFromOptions(options).config, expected, name);
     }
   }
+});
+
+Deno.test("the secrets of a bucket can be given as options", () => {
+  const { config } = nodeSetupFromOptions({
+    ...IN_MEMORY,
+    backupUrl: "s3://bucket",
+    backupKey: BACKUP_KEY,
+    backupAccessKeyId: "id",
+    backupSecretAccessKey: "secret",
+    backupSessionToken: "token",
+  });
+  const { key, accessKeyId, secretAccessKey, sessionToken } = config.backups!.bucket!;
+  assertEquals([key, accessKeyId, secretAccessKey, sessionToken], [
+    BACKUP_KEY,
+    "id",
+    "secret",
+    "token",
+  ]);
 });
 
 Deno.test("the cluster secret can be given as secret, settings.secret or secretFile", () => {
