@@ -5,7 +5,6 @@ import { rm } from "node:fs/promises";
 import { connect } from "@raftkv/client";
 import { fieldOf } from "../../server/config/config_sources.ts";
 import { printed, sign, type Variables } from "../examples/guestbook_hosts.ts";
-import { CHECKOUT } from "../support/harness/checkout.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { killGroup } from "../support/harness/process_group.ts";
 import { Program } from "../support/harness/program.ts";
@@ -56,7 +55,7 @@ export abstract class Deployment implements AsyncDisposable {
   protected run(file: string, args: readonly string[], env: Variables): Program {
     const options = { env, isGroupLeader: true };
     this.programs.push(
-      new Program(Deno.execPath(), ["run", "-qA", CHECKOUT + file, ...args], options),
+      new Program(Deno.execPath(), ["run", "-qA", import.meta.resolve(file), ...args], options),
     );
     return this.programs.at(-1)!;
   }
@@ -72,7 +71,7 @@ export class ThreeCopies extends Deployment {
   #count = 0;
 
   async start(env: Variables): Promise<void> {
-    const program = this.run("examples/replicated_app/three_copies.ts", [], {
+    const program = this.run("../../examples/replicated_app/three_copies.ts", [], {
       ...env,
       ...SECRETS,
       PORT: `${this.ports[0]}`,
@@ -102,7 +101,7 @@ export class ServedCluster extends Deployment {
     for (const [at, url] of urls.entries()) {
       const place = ["--id", `n${at + 1}`, "--listen", new URL(url).host, "--cluster", cluster];
       const args = ["serve", ...place, "--data", `${this.disks}/n${at + 1}`];
-      this.run("cli/main.ts", args, { ...env, ...SECRETS });
+      this.run("../../cli/main.ts", args, { ...env, ...SECRETS });
     }
     await untilReady(urls);
   }
@@ -135,7 +134,7 @@ export class LoneStore extends Deployment {
       else options[fieldOf(name.slice(7).toLowerCase().replaceAll("_", "-"))] = value;
     }
     const args = [`${this.ports[0]}`, JSON.stringify(options)];
-    const program = this.run("tests/buckets/lone_store.ts", args, others);
+    const program = this.run("./lone_store.ts", args, others);
     await until("the program to serve", async () => program.hasEnded || await this.read());
     if (program.hasEnded) throw new Error(program.stderr);
   }

@@ -36,7 +36,7 @@ Deno.test("no request to a bucket has the content of a file, the key or the secr
   for (const { key, headers, body } of s3.requests) {
     const sent = Buffer.concat([Buffer.from(JSON.stringify([key, ...headers])), body]);
     for (const secret of [HEAD, BODY, s3.options.backupKey, s3.options.backupSecretAccessKey]) {
-      assert(!sent.includes(secret), key);
+      assert(!sent.includes(Buffer.from(secret)), key);
     }
   }
 });
