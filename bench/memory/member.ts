@@ -12,6 +12,10 @@ export interface Settings {
   readonly backupIntervalMs?: number;
   /** Whether the election timeouts are the default ones. Otherwise they keep the leader in place. */
   readonly hasDefaultTiming?: boolean;
+  /** Further settings, by the names of their flags. */
+  readonly further?: Readonly<Record<string, string>>;
+  /** The token of the benchmark's clients, if the members ask for one. */
+  readonly token?: string;
 }
 
 /** The identity of a member, and the places of all. */
@@ -37,6 +41,7 @@ export class Member extends ServedNode {
       origin: ["--id", place.id, "--cluster", place.founderList],
       flags: [...settings.hasDefaultTiming ? [] : electionTimeout(4_000), ...flags],
       runtimeFlags: ["--allow-all"],
+      credentials: settings.token === undefined ? undefined : { token: settings.token },
     });
     this.backupDir = backupDir;
   }
@@ -78,12 +83,13 @@ export class AppMember extends Member {
 
 /** Returns the values of the settings by the names of their flags. */
 function valuesOf(
-  { memoryMiB, quotaMiB, backupIntervalMs }: Settings,
+  { memoryMiB, quotaMiB, backupIntervalMs, further }: Settings,
   backupDir: string,
 ): Record<string, string> {
   return {
     ...memoryMiB && { "memory-bytes": `${memoryMiB}MiB` },
     ...quotaMiB && { "quota-bytes": `${quotaMiB}MiB` },
     ...backupIntervalMs && { "backup-dir": backupDir, "backup-interval-ms": `${backupIntervalMs}` },
+    ...further,
   };
 }

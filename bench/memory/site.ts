@@ -10,13 +10,13 @@ import { AppMember, Member, type Settings } from "./member.ts";
 
 const PATIENT = { timeoutMs: 600_000 };
 
-/** Three members. */
+/** Three members, unless `size` says otherwise. */
 export class Site extends ProcessCluster<Member> {
   nodes: readonly Member[];
   readonly #newMembers: () => readonly Member[];
 
-  constructor(settings: Settings & { readonly isApp?: boolean }) {
-    super();
+  constructor(settings: Settings & { readonly isApp?: boolean; readonly size?: number }) {
+    super({ size: settings.size ?? 3 });
     const { founders, founderList } = this.network;
     this.#newMembers = () =>
       founders.map(({ id, url }) => {
@@ -26,9 +26,9 @@ export class Site extends ProcessCluster<Member> {
     this.nodes = this.#newMembers();
   }
 
-  /** Waits until all three vote, and returns the leader. */
+  /** Waits until all members vote, and returns the leader. */
   leader(): Promise<Member> {
-    return until("a leader of three voters", async () => {
+    return until("a leader of all members", async () => {
       const { client } = this.running[0]!;
       const [{ url }, { members }] = await Promise.all([client.leader(), client.members()]);
       const isGrown = members.filter(({ role }) => role === "voter").length === this.nodes.length;
@@ -88,12 +88,27 @@ export class Site extends ProcessCluster<Member> {
         ...place,
       ]);
     }
-    // A client stays with its store, and a restore creates another.
+    this.#renewMembers();
+    await this.startNodes();
+    await this.settled();
+  }
+
+  /** Replaces all members with empty ones, and starts those with a value of `--restore`. */
+  async restoreBySetting(value: string): Promise<void> {
+    for (const node of this.nodes) {
+      await node[Symbol.asyncDispose]();
+      await Deno.remove(node.dataDir, { recursive: true });
+    }
+    this.#renewMembers();
+    for (const node of this.nodes) node.start(["--restore", value]);
+    await this.settled();
+  }
+
+  /** A client stays with its store, and a restore creates another. */
+  #renewMembers(): void {
     const stray = this.nodes.flatMap((node) => node.stray);
     this.nodes = this.#newMembers();
     this.nodes[0]!.stray = stray;
-    await this.startNodes();
-    await this.settled();
   }
 
   /** Repeats a wait until it returns true. Throws if a member ends meanwhile. */

@@ -102,6 +102,7 @@ export const SUBTASKS = {
     profile: ["Show where a leader under load spends its time", "run -A bench/profile.ts"],
     isolation: ["Measure waits beside expensive requests", "run -A bench/isolation_bench.ts"],
     memory: ["Measure the resident memory of three nodes", "run -A bench/memory.ts"],
+    backups: ["Measure the cost of a bucket, and restores from it", "run -A bench/backups.ts"],
     large: ["Compare stores of a million keys", "run -A bench/compare.ts --setup large"],
   },
   record: {
