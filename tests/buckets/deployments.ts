@@ -52,10 +52,10 @@ export abstract class Deployment implements AsyncDisposable {
     this.#reserved[Symbol.dispose]();
   }
 
-  protected run(file: string, args: readonly string[], env: Variables): Program {
+  protected run(file: URL, args: readonly string[], env: Variables): Program {
     const options = { env, isGroupLeader: true };
     this.programs.push(
-      new Program(Deno.execPath(), ["run", "-qA", import.meta.resolve(file), ...args], options),
+      new Program(Deno.execPath(), ["run", "-qA", file.href, ...args], options),
     );
     return this.programs.at(-1)!;
   }
@@ -71,13 +71,17 @@ export class ThreeCopies extends Deployment {
   #count = 0;
 
   async start(env: Variables): Promise<void> {
-    const program = this.run("../../examples/replicated_app/three_copies.ts", [], {
-      ...env,
-      ...SECRETS,
-      PORT: `${this.ports[0]}`,
-      RAFTKV_LISTEN: `127.0.0.1:${this.ports[3]}`,
-      RAFTKV_DATA: `${this.disks}/app-1`,
-    });
+    const program = this.run(
+      new URL("../../examples/replicated_app/three_copies.ts", import.meta.url),
+      [],
+      {
+        ...env,
+        ...SECRETS,
+        PORT: `${this.ports[0]}`,
+        RAFTKV_LISTEN: `127.0.0.1:${this.ports[3]}`,
+        RAFTKV_DATA: `${this.disks}/app-1`,
+      },
+    );
     await printed(program, "Serving", 3);
     await untilReady(this.urlsFrom(0));
   }
@@ -101,7 +105,7 @@ export class ServedCluster extends Deployment {
     for (const [at, url] of urls.entries()) {
       const place = ["--id", `n${at + 1}`, "--listen", new URL(url).host, "--cluster", cluster];
       const args = ["serve", ...place, "--data", `${this.disks}/n${at + 1}`];
-      this.run("../../cli/main.ts", args, { ...env, ...SECRETS });
+      this.run(new URL("../../cli/main.ts", import.meta.url), args, { ...env, ...SECRETS });
     }
     await untilReady(urls);
   }
@@ -134,7 +138,7 @@ export class LoneStore extends Deployment {
       else options[fieldOf(name.slice(7).toLowerCase().replaceAll("_", "-"))] = value;
     }
     const args = [`${this.ports[0]}`, JSON.stringify(options)];
-    const program = this.run("./lone_store.ts", args, others);
+    const program = this.run(new URL("./lone_store.ts", import.meta.url), args, others);
     await until("the program to serve", async () => program.hasEnded || await this.read());
     if (program.hasEnded) throw new Error(program.stderr);
   }
