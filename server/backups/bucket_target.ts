@@ -103,8 +103,7 @@ export class BucketTarget implements BackupTarget {
     const held: Uint8Array[] = [];
     let [number, heldBytes] = [0, 0];
     const store = async (mark: "" | ".end") => {
-      const name = `${stem}.${number++}${mark}`;
-      const bytes = held.length === 1 ? held.pop()! : concatBytes(held.splice(0));
+      const [name, bytes] = [`${stem}.${number++}${mark}`, concatBytes(held.splice(0))];
       heldBytes = 0;
       await this.#request(bytes.length, (signal) => this.#bucket.put(name, bytes, { key, signal }));
       this.#add({ name, sizeBytes: bytes.length, modifiedMs: NaN });

@@ -44,9 +44,7 @@ export class SystemBucket implements Bucket {
     const body = await seal(bytes, { name, key });
     // Some providers check no other digest of the body.
     const headers = { "content-md5": createHash("md5").update(body).digest("base64") };
-    const response = await this.#send("PUT", this.#pathOf(name), { body, headers, signal })
-      // A large heap is collected so rarely that such buffers would add up to hundreds of megabytes.
-      .finally(() => body.buffer.transfer(0));
+    const response = await this.#send("PUT", this.#pathOf(name), { body, headers, signal });
     if (!response.isOk || !response.headers.has("etag")) throw failureOf(response);
   }
 

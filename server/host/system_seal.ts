@@ -16,16 +16,11 @@ interface NameAndKey {
 }
 
 /** Returns the bytes to store for an object. */
-export async function seal(
-  bytes: Uint8Array,
-  object: NameAndKey,
-): Promise<Uint8Array<ArrayBuffer>> {
+export async function seal(bytes: Uint8Array, object: NameAndKey): Promise<Uint8Array> {
   const head = concatBytes([MAGIC, crypto.getRandomValues(new Uint8Array(SALT_BYTES))]);
   const key = await deriveObjectKey(head, object);
   const sealed = await crypto.subtle.encrypt(CIPHER, key, bytes as BufferSource);
-  const stored = concatBytes([head, new Uint8Array(sealed)]);
-  sealed.transfer(0);
-  return stored;
+  return concatBytes([head, new Uint8Array(sealed)]);
 }
 
 /** Returns the content of a stored object; null unless it was sealed with this name and key. */
