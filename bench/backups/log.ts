@@ -8,6 +8,7 @@ import { chainFrom, type ChainPoint, pieceNameOf } from "../../server/backups/lo
 import { readPiece } from "../../server/backups/replay.ts";
 import { loadNodeConfig } from "../../server/config/config.ts";
 import { systemHost } from "../../server/host/system_host.ts";
+import { until } from "../../tests/support/harness/until.ts";
 import { watchCpu } from "../compare/cpu_time.ts";
 import { keyOf, KEYS, VALUE } from "../compare/load.ts";
 import { spreadOf } from "../compare/statistics.ts";
@@ -15,7 +16,7 @@ import { figure, markdownOf } from "../compare/table.ts";
 import { reportStep } from "../compare/task.ts";
 import { GROWTH_MAX, SIZE_FACTOR } from "../growth/growth.ts";
 import { Site } from "../memory/site.ts";
-import { type Outcome, type Stage, uploaded } from "./stage.ts";
+import { type Outcome, PATIENT, type Stage, uploaded } from "./stage.ts";
 
 const ENTRIES_PER_PIECE = 40;
 const WRITERS = 256;
@@ -43,7 +44,7 @@ export async function measureLog(
       const [fixed, small, large] = sizes.map((_, at) =>
         spreadOf(samples.map((round) => round[at]![field])).median
       ) as [number, number, number];
-      const growth = (large - fixed) / (small - fixed);
+      const growth = (large - fixed) / Math.max(0, small - fixed);
       if (growth > GROWTH_MAX) faults.push(`${name}: The time grows ${growth.toFixed(1)}-fold`);
       return [name, "ms", ...[fixed, small, large].map(figure), growth.toFixed(1)];
     },
@@ -110,7 +111,8 @@ async function timeRestore(stage: Stage, prefix: string, { name }: History) {
   const startMs = performance.now();
   node.start();
   const ranMs = watchCpu(site);
-  const { atMs } = await node.report("its restore", ({ event }) => event === "restored");
+  const findReport = () => node.heard.find(({ report }) => report.event === "restored");
+  const { atMs } = await until("the restore", findReport, PATIENT);
   return { ms: atMs - startMs, cpuMs: ranMs() };
 }
 
