@@ -25,7 +25,6 @@ async function checkFiles(env: Record<string, string>): Promise<void> {
   const [writer, reader] = [openTarget(env), openTarget(env)];
   assertEquals([await reader.list(""), await reader.list("log/")], [[], []]);
   const names = Array.from({ length: FILES }, (_, at) => `raftkv-${at}.log`).sort();
-  // One at a time, as a node does. SeaweedFS 4.18 fails some concurrent uploads with a closed connection.
   for (const name of names) await writer.put(`${writer.location}/log/${name}`, [Uint8Array.of(1)]);
   assertEquals((await reader.list("log/")).map(({ name }) => name).sort(), names);
 

@@ -46,7 +46,10 @@ export class BucketServer implements AsyncDisposable {
     const server = new BucketServer(program, hasTls);
     try {
       await until(`${program} to create a bucket`, () => server.#put(BUCKET));
-      await until(`${program} to store an object`, () => server.#put(`${BUCKET}/foreign.txt`));
+      // A new SeaweedFS takes one object, and holds the next until it has all its volumes, after 15 s.
+      for (const name of ["foreign-1.txt", "foreign-2.txt"]) {
+        await until(`${program} to store an object`, () => server.#put(`${BUCKET}/${name}`));
+      }
       return server;
     } catch (cause) {
       await server[Symbol.asyncDispose]();
