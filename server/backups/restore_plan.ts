@@ -88,9 +88,12 @@ export function planRestore(history: History, momentMs: number | null): RestoreP
   const reaching = chain.findIndex(({ timeMs }) => timeMs > untilMs);
   const pieces = reaching < 0 ? chain : chain.slice(0, reaching + 1);
   const plan = base && { history, base, pieces, momentMs: untilMs };
-  if (plan && untilMs <= Math.max(base.timeMs, pieces.at(-1)?.timeMs ?? 0)) return plan;
-
   const end: ChainPoint | undefined = chain.at(-1) ?? base;
+  // A backup without further changes shows that the state has lasted until its date.
+  const hasLasted = ({ timeMs, index, revision }: ChainPoint) =>
+    timeMs >= untilMs && (index <= end!.index || revision === end!.revision);
+  if (plan && [...pieces, ...history.bases].some(hasLasted)) return plan;
+
   const isLater = (point: ChainPoint) => point.index > (end?.index ?? 0);
   const [nextBase, nextPiece] = [history.bases.find(isLater), history.pieces.find(isLater)];
   const unread = history.unreadable.findLast(({ revision }) => revision > (end?.revision ?? 0));
