@@ -88,7 +88,7 @@ async function* cut({ target, bases: [base], pieces }: History, count: number) {
       const part = all.slice(at, at + ENTRIES_PER_PIECE);
       const writer = new LogPieceWriter(header);
       for (const entry of part) writer.add(entry);
-      const [bytes, { index, timeMs }] = [writer.finish(), part.at(-1)!];
+      const [bytes, { index, timeMs }] = [writer.finish()[0]!, part.at(-1)!];
       const end = {
         ...piece,
         index,

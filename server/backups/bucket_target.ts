@@ -14,13 +14,18 @@ import type { Bucket, BucketObject } from "../host/bucket.ts";
 import type { Host } from "../host/host.ts";
 import { BackupGoneError, BackupKeyError, type BackupTarget, type Folder } from "./target.ts";
 
-/** The size at which a further object begins. */
-export const OBJECT_BYTES = 8_388_608;
+/**
+ * The size of a full object. After larger buffers are freed, the C library keeps their memory: with 8 MiB,
+ * a busy node grew by 200 MiB.
+ */
+export const OBJECT_BYTES = 1_048_576;
+/** The objects of one file that are on their way at a time. */
+const PARALLEL_PUTS = 4;
 
-/** A request may take this long, plus the time of its bytes on a link of 400 kbit/s. */
+/** A request may take this long, plus the time of its bytes on its share of a link of 800 kbit/s. */
 const REQUEST_MS_MAX = 10_000;
-const BYTES_PER_MS_MIN = 50;
-const LISTING_BYTES = 1_000_000;
+const BYTES_PER_MS_MIN = 100;
+const LISTING_BYTES = 500_000;
 /** An unfinished upload counts as abandoned if other objects are this much newer. */
 const DRAFT_AGE_MS_MAX = 3_600_000;
 
@@ -101,23 +106,34 @@ export class BucketTarget implements BackupTarget {
     const key = currentBackupKeys(this.#config)[0]!;
     const stem = `${this.#nameOf(path)}.${this.#host.randomBytes(8).toHex()}.${keyIdOf(key)}`;
     const held: Uint8Array[] = [];
+    const sending: Promise<void>[] = [];
     let [number, heldBytes] = [0, 0];
-    const store = async (mark: "" | ".end") => {
-      const [name, bytes] = [`${stem}.${number++}${mark}`, concatBytes(held.splice(0))];
+    const send = async (mark: "" | ".end") => {
+      const name = `${stem}.${number++}${mark}`;
+      const bytes = held.length === 1 ? held.pop()! : concatBytes(held.splice(0));
       heldBytes = 0;
       await this.#request(bytes.length, (signal) => this.#bucket.put(name, bytes, { key, signal }));
       this.#add({ name, sizeBytes: bytes.length, modifiedMs: NaN });
     };
-    // Reading it back would cost as much again, so the content is verified on its way.
-    await verify(async function* () {
-      for await (const chunk of chunks) {
-        if (heldBytes >= (number === 0 ? 1 : OBJECT_BYTES)) await store("");
-        held.push(chunk);
-        heldBytes += chunk.length;
-        yield chunk;
-      }
-    }());
-    await store(".end");
+    try {
+      // Reading it back would cost as much again, so the content is verified on its way.
+      await verify(async function* () {
+        for await (const chunk of chunks) {
+          if (heldBytes > 0 && (number === 0 || heldBytes + chunk.length > OBJECT_BYTES)) {
+            if (sending.length === PARALLEL_PUTS) await sending.shift();
+            sending.push(send(""));
+            sending.at(-1)!.catch(() => {});
+          }
+          held.push(chunk);
+          heldBytes += chunk.length;
+          yield chunk;
+        }
+      }());
+      await Promise.all(sending);
+    } finally {
+      await Promise.allSettled(sending);
+    }
+    await send(".end");
   }
 
   async remove(path: string): Promise<void> {
@@ -199,7 +215,7 @@ export class BucketTarget implements BackupTarget {
     const ended = new AbortController();
     const onStop = () => ended.abort(this.#signal.reason);
     const timer = this.#host.clock.setTimer(
-      REQUEST_MS_MAX + sizeBytes / BYTES_PER_MS_MIN,
+      REQUEST_MS_MAX + PARALLEL_PUTS * sizeBytes / BYTES_PER_MS_MIN,
       () => ended.abort(new Error("The bucket has not responded in time")),
     );
     this.#signal.addEventListener("abort", onStop);

@@ -135,7 +135,7 @@ export function chainFrom(start: ChainPoint, pieces: readonly LogPiece[]): LogPi
   let { index } = start;
   for (const piece of start.epoch === null ? [] : pieces) {
     if (piece.floor > index) break;
-    if (piece.index <= index) continue;
+    if (piece.index <= index || piece.isIncomplete) continue;
     chain.push(piece);
     ({ index } = piece);
   }

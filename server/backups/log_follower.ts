@@ -23,6 +23,7 @@ const UPLOAD_INTERVAL_MS = 5_000;
 const RETRY_BACKOFF = { delayMsBase: 1_000, delayMsMax: 30_000 };
 /** The entries that are read and encoded between two pauses for other work: so many, or more if small. */
 const READ = { entries: 1_024, bytesMin: 262_144 };
+const PIECE_CHUNKS_MAX = 8;
 const DURABLE_POLL_MS = 50;
 
 /** The node whose log is copied. */
@@ -53,7 +54,7 @@ interface LogSink {
   /** Writes a backup of the present state, and returns that. */
   saveBackup(): Promise<StoredPoint | null>;
   /** Stores a piece, and returns the state at its end. */
-  putPiece(name: string, bytes: Uint8Array): Promise<StoredPoint>;
+  putPiece(name: string, chunks: readonly Uint8Array[]): Promise<StoredPoint>;
   /** Called after each attempt: with its error, or with null. */
   onAttempt(failure: { readonly error: unknown } | null): void;
 }
@@ -186,11 +187,11 @@ export class LogFollower {
     let piece: LogPieceWriter | null = null;
     for await (const entries of this.#read(start.index, last.index)) {
       for (const entry of entries) {
-        piece ??= new LogPieceWriter(present);
+        piece ??= new LogPieceWriter(present, OBJECT_BYTES);
         piece.add(entry);
         const endsTerm = entry.term < last.term &&
           history?.terms.some(({ index }) => index === entry.index + 1);
-        if (entry.index < last.index && !endsTerm && piece.sizeBytes < OBJECT_BYTES) continue;
+        if (entry.index < last.index && !endsTerm && piece.fullChunks < PIECE_CHUNKS_MAX) continue;
         const stored = await this.#put(piece.finish(), { entry, previous, present });
         if (stored === null) return false;
         this.#end &&= stored;
@@ -202,7 +203,7 @@ export class LogFollower {
 
   /** Stores a piece that ends with `entry`. Returns null if the node no longer knows its epoch. */
   async #put(
-    bytes: Uint8Array,
+    chunks: readonly Uint8Array[],
     { entry, previous, present }: { entry: Entry; previous: ChainPoint; present: PresentState },
   ): Promise<StoredPoint | null> {
     const { host, clusterId, skewMs } = this.#source;
@@ -220,9 +221,9 @@ export class LogFollower {
         present.revision,
         entry.index < last.index ? previous.revision + 1 : Infinity,
       ),
-      sizeBytes: bytes.length,
+      sizeBytes: chunks.reduce((sum, { length }) => sum + length, 0),
     }, { previous, nonce: host.randomBytes(4).toHex() });
-    return await this.#sink.putPiece(name, bytes);
+    return await this.#sink.putPiece(name, chunks);
   }
 
   /** Yields the applied entries after an index, in batches. It ends early where the log lacks one. */
@@ -235,7 +236,7 @@ export class LogFollower {
       if (entries.length === 0 || entries.some(isCorrupt)) return;
       bytesMax = Math.max(
         READ.bytesMin,
-        Math.min(bytesMax * READ.entries / entries.length, OBJECT_BYTES / 2),
+        Math.min(bytesMax * READ.entries / entries.length, OBJECT_BYTES),
       );
       await host.scheduler.pause();
       this.#signal.throwIfAborted();

@@ -18,7 +18,7 @@ import { LogFollower, type LogSource } from "./log_follower.ts";
 import { summarizeOtherStoresBackups } from "./other_stores.ts";
 import { type RetainingNode, Retention } from "./retention.ts";
 import { StoredLog } from "./stored_log.ts";
-import { BackupKeyError, type BackupTarget, describeTargetFailure, pathIn } from "./target.ts";
+import { BackupKeyError, type BackupTarget, describeTargetFailure } from "./target.ts";
 
 /** The node whose backups a target keeps. */
 export interface BackedUpNode extends LogSource, RetainingNode {
@@ -81,7 +81,7 @@ export class ScheduledBackups {
       has: async ({ path }) => await target.sizeBytesOf(path) !== null,
       findEnd: () => this.#mutex.runExclusive(() => this.#listAll()),
       saveBackup: () => this.#mutex.runExclusive(() => this.#saveOwnState()),
-      putPiece: (name, bytes) => this.#putPiece(name, bytes),
+      putPiece: (name, chunks) => this.#putPiece(name, chunks),
       onAttempt: (failure) => this.#record("log", failure),
     }, signal);
     signal.addEventListener("abort", () => this.#timer?.cancel());
@@ -322,15 +322,15 @@ export class ScheduledBackups {
     return await this.#listLog();
   }
 
-  async #putPiece(name: string, bytes: Uint8Array): Promise<StoredPoint> {
+  async #putPiece(name: string, chunks: readonly Uint8Array[]): Promise<StoredPoint> {
     const { target } = this.#options;
-    if (await this.#retention.spareBytes() < bytes.length) {
-      await this.#mutex.runExclusive(() => this.#retention.requireSpaceFor(bytes.length));
+    const piece = parsePieceNames([{ name }], target.location)[0]!;
+    if (await this.#retention.spareBytes() < piece.sizeBytes) {
+      await this.#mutex.runExclusive(() => this.#retention.requireSpaceFor(piece.sizeBytes));
     }
-    await target.put(pathIn(target.location, `log/${name}`), [bytes]);
-    const [piece] = parsePieceNames([{ name }], target.location);
-    this.#log.add(piece!);
-    return piece!;
+    await target.put(piece.path, chunks);
+    this.#log.add(piece);
+    return piece;
   }
 
   #reportHangAfter(delayMs: number): void {

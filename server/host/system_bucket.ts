@@ -44,7 +44,9 @@ export class SystemBucket implements Bucket {
     const body = await seal(bytes, { name, key });
     // Some providers check no other digest of the body.
     const headers = { "content-md5": createHash("md5").update(body).digest("base64") };
-    const response = await this.#send("PUT", this.#pathOf(name), { body, headers, signal });
+    const response = await this.#send("PUT", this.#pathOf(name), { body, headers, signal })
+      // Freed at once, its memory serves the next object.
+      .finally(() => (body.buffer as ArrayBuffer).transfer(0));
     if (!response.isOk || !response.headers.has("etag")) throw failureOf(response);
   }
 

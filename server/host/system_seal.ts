@@ -20,7 +20,9 @@ export async function seal(bytes: Uint8Array, object: NameAndKey): Promise<Uint8
   const head = concatBytes([MAGIC, crypto.getRandomValues(new Uint8Array(SALT_BYTES))]);
   const key = await deriveObjectKey(head, object);
   const sealed = await crypto.subtle.encrypt(CIPHER, key, bytes as BufferSource);
-  return concatBytes([head, new Uint8Array(sealed)]);
+  const stored = concatBytes([head, new Uint8Array(sealed)]);
+  sealed.transfer(0);
+  return stored;
 }
 
 /** Returns the content of a stored object; null unless it was sealed with this name and key. */

@@ -30,6 +30,8 @@ import { BackupDamagedError } from "./backup.ts";
 
 const MAGIC = "RaftKVlg";
 const CHECKSUM_BYTES = 4;
+/** The most bytes that an entry needs besides its payload, with the checksum after it. */
+const FRAMING_BYTES_MAX = 64;
 
 /** The state of the member that wrote a piece. */
 export interface LogPieceHeader {
@@ -41,30 +43,38 @@ export interface LogPieceHeader {
 
 /** Encodes a piece, entry by entry. */
 export class LogPieceWriter {
-  readonly #writer = new ByteWriter(4_096);
+  readonly #chunkBytesMax: number;
+  readonly #full: Uint8Array[] = [];
+  #writer = new ByteWriter(4_096);
 
-  /** Begins a piece without entries. */
-  constructor({ point, stateHash }: LogPieceHeader) {
+  /** Begins a piece without entries. Only a single entry makes a chunk larger than `chunkBytesMax`. */
+  constructor({ point, stateHash }: LogPieceHeader, chunkBytesMax = Infinity) {
+    this.#chunkBytesMax = chunkBytesMax;
     this.#writer.raw(encodeFileHeader(MAGIC, (writer) => {
       writeSnapshotPoint(writer, point);
       writer.text(stateHash);
     }));
   }
 
-  /** The size of the piece so far. */
-  get sizeBytes(): number {
-    return this.#writer.sizeBytes;
+  /** The number of chunks that are full. */
+  get fullChunks(): number {
+    return this.#full.length;
   }
 
   /** Appends an entry. */
   add(entry: Entry): void {
+    if (this.#writer.sizeBytes + entry.payload.length + FRAMING_BYTES_MAX > this.#chunkBytesMax) {
+      this.#full.push(this.#writer.peek(0));
+      this.#writer = new ByteWriter(this.#chunkBytesMax);
+    }
     writeEntry(this.#writer, entry);
   }
 
-  /** Ends the piece, and returns its bytes. */
-  finish(): Uint8Array {
-    this.#writer.u32(crc32(this.#writer.peek(0)));
-    return this.#writer.peek(0);
+  /** Ends the piece, and returns its bytes in chunks. */
+  finish(): Uint8Array[] {
+    const chunks = () => [...this.#full, this.#writer.peek(0)];
+    this.#writer.u32(chunks().reduce((checksum, chunk) => crc32(chunk, checksum), 0));
+    return chunks();
   }
 }
 

@@ -69,7 +69,7 @@ Deno.test("a node reads the recorded piece, and writes it again in the same form
   const file = pieceNameOf({ ...piece, epoch: epoch! }, { previous, nonce: "0badcafe" });
 
   s3.objects.clear();
-  await target.put(`${target.location}/log/${file}`, [writer.finish()]);
+  await target.put(`${target.location}/log/${file}`, [writer.finish()[0]!]);
   const [key, { bytes }] = [...s3.objects][0]!;
   const name = key.slice(s3.prefix.length);
   assertEquals(name.split(".")[0], NAME.split(".")[0]);

@@ -185,3 +185,19 @@ Deno.test(
     );
   }),
 );
+
+Deno.test(
+  "a burst is uploaded in several objects, and a listing repairs a piece that lacks one",
+  inLab(async (lab) => {
+    const RESTORE = await lab.found([lab.one], IN_BUCKET);
+    const kv = lab.client();
+    for (let key = 0; key < 12; key++) await kv.put(`${key}`, new Uint8Array(1_000_000).fill(key));
+    await lab.untilUploaded();
+    assertLessOrEqual(Math.max(...lab.objects.values().map(({ bytes }) => bytes.length)), 2 ** 20);
+    assert(lab.objects.delete(lab.objects.keys().find((name) => /^log.*\.1$/.test(name))!));
+    await lab.run([lab.one], IN_BUCKET).then(() => lab.untilUploaded());
+    lab.one.wipe();
+    const restored = await lab.run([lab.one], { ...IN_BUCKET, RESTORE });
+    assertEquals(await restored.count({}), 13);
+  }),
+);
