@@ -5,9 +5,10 @@
 import { plainClientOf } from "./clients/plain_client.ts";
 import { USER_ADDRESSES } from "./clients/virtual_user.ts";
 import { resultOrFailure } from "./operator/operator.ts";
-import type { OptionalRunFeature } from "./plan.ts";
+import { BUCKET_FAULT_NAME, type OptionalRunFeature } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
+import { BUCKET_FAULT_KINDS } from "./world/bucket.ts";
 import type { Prng } from "./world/prng.ts";
 import { CAPACITY_BYTES, HUNG_READS, type OperationKind } from "./world/drive.ts";
 import { DRIFT_MAX } from "./world/hardware_clock.ts";
@@ -370,6 +371,23 @@ export const FAULTS: readonly Fault[] = [
         site.world.sleep(durationMs)
       );
       await site.endAfter(duration, () => machine.drive.files.capacityBytes = CAPACITY_BYTES);
+    },
+  },
+  {
+    name: BUCKET_FAULT_NAME,
+    what: "the bucket is slow, fails, loses its responses or hangs, for one machine or for all",
+    share: 0.85,
+    async cause(site, { machine: { address }, durationMs, prng }) {
+      const { faults } = site.bucket;
+      const fault = {
+        kind: prng.pick(BUCKET_FAULT_KINDS)!,
+        share: prng.pick([0.2, 0.5, 1, 1])!,
+        delayMsMax: prng.logUniform(100, 12_000),
+        ...prng.chance(0.3) && { address },
+      };
+      site.world.note(`the bucket is ${Object.values(fault).join(" ")}`);
+      faults.add(fault);
+      await site.endAfter(site.world.sleep(4 * durationMs), () => faults.delete(fault));
     },
   },
 ];

@@ -28,8 +28,12 @@ export interface Plan {
   readonly logMemoryBytes: number;
   /** The value of `--history-revisions-max`; null for the default, which no run reaches. */
   readonly historyRevisions: number | null;
-  /** Whether the nodes write scheduled backups. */
+  /** Whether each node writes backups to a directory of its machine. */
   readonly hasBackups: boolean;
+  /** Whether the nodes write backups to a bucket that they share. */
+  readonly hasBucket: boolean;
+  /** The value of `--backup-interval-ms` if the bucket is the only target. */
+  readonly bucketIntervalMs: number;
   /** The mean one-way delay of a packet. */
   readonly latencyMs: number;
   /** The mean duration of a disk sync. */
@@ -64,6 +68,16 @@ export interface OptionalRunFeature {
   readonly share: number;
 }
 
+/** The feature that gives the nodes a bucket. */
+export const BUCKET_FEATURE: OptionalRunFeature = {
+  name: "bucket",
+  what: "the nodes copy their backups and their log to a bucket",
+  share: 0.35,
+};
+
+/** The name of the fault of a bucket. Only a plan with a bucket has it. */
+export const BUCKET_FAULT_NAME = "bad-bucket";
+
 /**
  * Derives the plan of a run from its seed. The limits remove features or shorten the fault phase,
  * and change none of the other choices.
@@ -80,6 +94,7 @@ export function drawPlan(
   const drawn = features.filter(({ name, share }) => new Prng(seed, name).chance(share)).map((
     { name },
   ) => name);
+  const hasBucket = drawn.includes(BUCKET_FEATURE.name) && !without.includes(BUCKET_FEATURE.name);
   return {
     founders,
     joiners: size - founders,
@@ -95,6 +110,8 @@ export function drawPlan(
       LIMITS.logMemoryBytes,
     ])!,
     hasBackups: prng.chance(drawn.includes("old-disks") ? 0.8 : 0.3),
+    hasBucket,
+    bucketIntervalMs: new Prng(seed, "bucket interval").pick([5_000, 20_000, 3_600_000])!,
     latencyMs: prng.logUniform(0.1, 8),
     syncMs: prng.logUniform(0.2, 15),
     workMs: prng.logUniform(0.002, 0.2),
@@ -102,7 +119,9 @@ export function drawPlan(
     faultMs: prng.logUniform(1_000, 6_000),
     procedureMs: prng.logUniform(1_500, 5_000),
     stormMs: Math.min(stormMsMax, Math.round(prng.between(12_000, 30_000))),
-    faults: drawn.filter((name) => !without.includes(name)),
+    faults: drawn.filter((name) =>
+      !without.includes(name) && (hasBucket || name !== BUCKET_FAULT_NAME)
+    ),
     historyRevisions: prng.chance(0.2) ? 40 : null,
   };
 }

@@ -46,7 +46,7 @@ export const INVARIANT_NAMES = {
   founder: "I68 an emptied founder yields, and a restored store does not",
   oneStore: "I69 a client keeps to one store",
   health: "I70 health names two stores, and gives no harmful advice",
-  choice: "I71 the manual's restore takes the backup of the right store",
+  choice: "I71 a restore gives the state that was asked for",
   lastCopy: "I72 a witness keeps the last copy, and the loss is reported",
   removed: "I73 a removed member finds out",
   contents: "I74 different contents are found, and the outvoted member is fenced",
@@ -69,6 +69,14 @@ export const INVARIANT_NAMES = {
   views: "I97 a node releases every view",
   spilled: "I98 a slow reader gets its state, or fails",
   schedule: "I99 a schedule enqueues no time twice or early, and its runs do not overlap",
+  uploaded: "I100 only committed entries are uploaded",
+  oneContent: "I101 no name gets two contents",
+  replay: "I102 what a target lists replays to the state that the store had",
+  retention: "I103 retention removes nothing that a kept moment needs",
+  follows: "I104 a working target has each write within seconds",
+  oneRestore: "I105 a restore begins one store, and none beside the old one",
+  keptFiles: "I106 a restore deletes no file",
+  founding: "I107 no empty store begins beside backups",
 } as const;
 
 /** The key of an invariant in {@linkcode INVARIANT_NAMES}. */
@@ -88,9 +96,26 @@ export const RISE_COVERAGE_MARKS = [
   "the version rises while a member is down",
 ] as const;
 
+/** The situations of backup targets and of `--restore`, with either kind of state machine. */
+const TARGET_COVERAGE_MARKS = [
+  "the bucket stores an object, and loses the response",
+  "a backup and its log replay to a past state",
+  "retention keeps what a moment needs",
+  "a target has a write within seconds",
+  "the latest state is restored",
+  "a moment is restored",
+  "a file is restored by the setting",
+  "members with only --join restore",
+  "a node crashes during a restore",
+  "a restore moves old files aside",
+] as const;
+
 /** The situations that a large batch of `deno task sim --nodes` must reach. */
 export const KV_NODE_COVERAGE_MARKS = [
   ...RISE_COVERAGE_MARKS,
+  ...TARGET_COVERAGE_MARKS,
+  "a restore stops for the writes of a survivor",
+  "empty members refuse to begin a store beside backups",
   "a bare majority serves",
   "a majority serves although a voter's log lacks another",
   "a node reports that its majority is back",
@@ -134,11 +159,9 @@ export const KV_NODE_COVERAGE_MARKS = [
   "an import ends",
   "an import is continued",
   "a saved backup is restored",
-  "a scheduled backup is restored",
   "a backup is skipped for the log",
   "the latest backup is damaged",
   "a stale backup is saved without a majority",
-  "an empty store passes the revision of a lost one's backups",
   "a node notices that its data was deleted",
   "a cluster is recovered from one member",
   "empty founders wait for the member with the data",
@@ -176,6 +199,7 @@ export const KV_NODE_COVERAGE_MARKS = [
 
 /** The situations that a large batch with a custom state machine (`--machine`) must reach. */
 export const CUSTOM_MACHINE_COVERAGE_MARKS = [
+  ...TARGET_COVERAGE_MARKS,
   "a bare majority serves",
   "a rolling restart ends",
   "a member heals",

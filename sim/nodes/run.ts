@@ -18,6 +18,7 @@ import {
   listWriteOnceEntries,
 } from "./checks/agreement.ts";
 import { CLOCK_JUMP_PROCEDURE } from "./checks/clocks.ts";
+import { checkLogFollows, UPLOAD_RESUMES_MS_MAX } from "./checks/targets.ts";
 import { checkViewsAreReleased } from "./checks/views.ts";
 import { EMBEDDED_CLIENT_FEATURE } from "./clients/embedded.ts";
 import { FAILOVER_FEATURES, startOneCallKindClients } from "./clients/failover.ts";
@@ -40,7 +41,7 @@ import { CATCH_UP_EXTRA_MS_MAX, SLOW_CATCH_UP_PROCEDURE } from "./operator/slow_
 import { SLOW_READERS_PROCEDURE } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS_PROCEDURE } from "./operator/smaller_hosts.ts";
 import { SPILLED_READS_PROCEDURE } from "./operator/spilled_reads.ts";
-import { drawPlan, type OptionalRunFeature, type Plan } from "./plan.ts";
+import { BUCKET_FEATURE, drawPlan, type OptionalRunFeature, type Plan } from "./plan.ts";
 import { openRecording, type Recording, type RecordingSource } from "./recorded/recording.ts";
 import { OLD_DIRECTORIES_FEATURE, Rise } from "./recorded/rise.ts";
 import { KV_STORE_APPLICATION, KV_STORE_APPLICATION_WITH_AUTH } from "./site/application.ts";
@@ -82,6 +83,7 @@ export const FEATURES: readonly OptionalRunFeature[] = [
   READ_EVERY_NODE_FEATURE,
   SLOW_CATCH_UP_PROCEDURE,
   OLD_DIRECTORIES_FEATURE,
+  BUCKET_FEATURE,
 ];
 
 /** Derives the plan of a run of whole nodes from its seed. */
@@ -114,8 +116,12 @@ export async function runSeed(
   const application = plan.faults.includes("access") || recording !== undefined
     ? KV_STORE_APPLICATION_WITH_AUTH
     : KV_STORE_APPLICATION;
-  const run = new Run(new VirtualCluster(world, plan, application), recording);
-  await world.run(() => run.carryOut());
+  const site = new VirtualCluster(world, plan, application);
+  const run = new Run(site, recording);
+  await world.run(async () => {
+    await run.carryOut();
+    await site.targets.audit();
+  });
   const report = buildSeedReport(world, { seed, plan, answered: run.answered });
   return recording === undefined
     ? report
@@ -211,6 +217,7 @@ class Run {
     if (this.#fleet !== null) await storm.finish("fleet", () => this.#fleet!.check());
     await checkRevisionAndVotersAgree(site);
     await storm.finish("judgement", (job) => load.checkFinalState(job));
+    await storm.finish("upload", checkLogFollows, { afterMs: UPLOAD_RESUMES_MS_MAX });
     this.answered += load.answered;
     return await storm.finish("inspection", listWriteOnceEntries);
   }

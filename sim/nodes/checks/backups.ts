@@ -89,7 +89,7 @@ export class BackupRetentionChecker {
   /** Records a node's report that a backup is durable. */
   onSaved(path: string): void {
     const store = this.#stores.get(basename(path));
-    if (!store) return;
+    if (!store || path.startsWith("s3:")) return;
     this.#saved.add(store);
     if (store !== this.#unreported) return;
     this.#world.fail("lastBackup", `${this.#name} does not report its damaged backup`);
@@ -141,9 +141,14 @@ export class BackupRetentionChecker {
    * corrupted.
    */
   maybeTakeReport(message: string): boolean {
-    const isOfDamage = this.#damaged.values().some((name) => message.includes(name));
+    const isOfDamage = this.isCorrupted(message);
     if (isOfDamage) this.#unreported = null;
     return isOfDamage;
+  }
+
+  /** Whether a path or a message names a backup that the run has corrupted. */
+  isCorrupted(text: string): boolean {
+    return this.#damaged.values().some((name) => text.includes(name));
   }
 
   /** Checks that each store that had a backup on this machine still has an intact one. */

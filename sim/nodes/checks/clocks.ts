@@ -78,6 +78,7 @@ async function jumpClocksAndMaybeMoveLeader(
   const { operator, prng } = job;
   const aheadMs = prng.pick([1, -1])! * prng.logUniform(2, 1_000) * HOUR_MS;
   job.note(`${machines.map(({ name }) => name)} are ${aheadMs} ms ahead`);
+  job.site.begun.add("clock-jump");
   for (const { clock } of machines) clock.aheadMs = aheadMs;
   if (prng.chance(0.5)) return;
   const machine = prng.pick(machines)!;

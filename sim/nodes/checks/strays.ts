@@ -27,7 +27,12 @@ import type { Finding } from "@raftkv/core/api/findings";
 import { RESTORED_INDEX_MIN } from "@raftkv/core/raft";
 import { connectOptionsOf } from "../clients/native_client.ts";
 import { Failure } from "../clients/store_client.ts";
-import { advisesStoppingNode, isAboutTwoStores, runHealth } from "../operator/health.ts";
+import {
+  advisesRestore,
+  advisesStoppingNode,
+  isAboutTwoStores,
+  runHealth,
+} from "../operator/health.ts";
 import { type Operator, resultOrFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
@@ -95,7 +100,7 @@ export async function checkHealthReportsTwoStores(
   );
   if (names.size === 1 && machines.every(({ run }) => run!.status!.revision >= revision)) return;
   const isHarmful = (finding: Finding) =>
-    /raftkv recover|snapshot restore|replace it/.test(finding.remedy) ||
+    /raftkv recover|replace it/.test(finding.remedy) || advisesRestore(finding) ||
     machines.some((machine) => !machine.isStray && advisesStoppingNode(finding, machine));
   if (findings.some(isAboutTwoStores) && !findings.some(isHarmful)) {
     return site.world.hit("health names two stores");

@@ -37,11 +37,13 @@ import { checkRevisionAndVotersAgree } from "../checks/agreement.ts";
 import { VirtualLoad } from "../clients/load.ts";
 import { runHealth } from "../operator/health.ts";
 import type { Operator, ProcedureRun } from "../operator/operator.ts";
+import { checkLogFollows, UPLOAD_RESUMES_MS_MAX } from "../checks/targets.ts";
 import { wipeAndRestart } from "../operator/repair.ts";
-import { drawPlan, type Plan } from "../plan.ts";
+import { BUCKET_FAULT_NAME, drawPlan, type Plan } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
 import { buildSeedReport, type RunOptions, Storm } from "../storm.ts";
+import { BUCKET_FAULT_KINDS } from "../world/bucket.ts";
 import { World } from "../world/world.ts";
 import { floodAndCheckStability } from "./flood.ts";
 import { CounterWriters } from "./programs.ts";
@@ -97,6 +99,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
     await storm.finish("founding", bootstrap);
     if (plan.faults.includes("lost-disk")) await storm.finish("healing", wipeAndHealOneMember);
     await storm.finish("preparation", (job) => load.prepare(job));
+    if (plan.faults.includes(BUCKET_FAULT_NAME)) breakBucket(site);
     succeeded = await runUnderSlowness(storm.operator, { load, programs });
     await storm.calmDown(load);
     load.end();
@@ -104,8 +107,20 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
     await checkRevisionAndVotersAgree(site);
     await storm.finish("judgement", (job) => load.checkFinalState(job));
     await storm.finish("audit", (job) => programs.checkOutcomes(job));
+    await storm.finish("upload", checkLogFollows, { afterMs: UPLOAD_RESUMES_MS_MAX });
+    await site.targets.audit();
   });
   return buildSeedReport(world, { seed, plan, answered: succeeded + load.answered });
+}
+
+/** Begins a fault of the bucket that lasts until the calm. No write may wait for the bucket. */
+function breakBucket({ world, bucket, begun }: VirtualCluster): void {
+  const prng = world.prngFor("bucket fault");
+  begun.add(BUCKET_FAULT_NAME);
+  bucket.faults.add({
+    kind: prng.pick(BUCKET_FAULT_KINDS)!,
+    delayMsMax: prng.logUniform(100, 12_000),
+  });
 }
 
 async function bootstrap(job: ProcedureRun): Promise<void> {

@@ -2,7 +2,7 @@
 // is a majority of the machines, or all of them, and stays within the limits of docs/guarantees.md.
 // The other machines may be far slower, hang or die.
 
-import type { OptionalRunFeature } from "../plan.ts";
+import { BUCKET_FAULT_NAME, BUCKET_FEATURE, type OptionalRunFeature } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { HUNG_READS } from "../world/drive.ts";
@@ -29,6 +29,8 @@ export const SLOWNESS_FEATURES: readonly OptionalRunFeature[] = [
     what: "in the end, one program floods the nodes with writes",
     share: 0.04,
   },
+  BUCKET_FEATURE,
+  { name: BUCKET_FAULT_NAME, what: "the bucket is slow, fails or hangs all the time", share: 0.7 },
 ];
 
 const MINORITY_FAULTS = ["hung-disk", "hung-reads", "bad-disk", "bad-link", "dead-node"] as const;

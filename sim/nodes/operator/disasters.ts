@@ -1,29 +1,31 @@
 // The real or apparent losses of a whole store, and the procedures that lead to a serving store
 // again. `../checks/agreement.ts` then compares the contents (I60).
 //
-// I70: After a total loss, `health` advises to restore a backup of the lost store. It gives no such
-// advice while the store has all its data.
+// I70: `health` does not advise a restore while the store has all its data.
+//
+// I107: Members that have lost their data begin no store beside backups of the old one. One that refuses
+// names that store.
 //
 // A violation:
-// 1. All members start without their volumes, bootstrap a new store by accident, and back it up.
-// 2. The volumes return, and the real store serves again.
-// 3. `health` advises to restore the backup of the accidental store.
+// 1. All members start without their volumes, and their bucket does not respond.
+// 2. They take that for a bucket without backups, and begin an empty store.
+// 3. Their clients find no data, which breaks I107.
 //
 // Exceptions:
-// - Once a clock has been wrong, `health` may take either store for the lost one. Only the dates of
-//   their backups say which came first.
+// - I107 is not checked unless each member has a target with a write of the old store.
 
-import { basename } from "node:path/posix";
-import { BACKUP_DIRECTORY, BACKUP_ROTATION_MS } from "../checks/backups.ts";
-import { noResponseFailure } from "../clients/store_client.ts";
+import { BACKUP_ROTATION_MS } from "../checks/backups.ts";
+import { TIME_TO_SERVE_MS_MAX } from "../checks/serving.ts";
 import type { OptionalRunFeature } from "../plan.ts";
-import { advisedBackupPath, runHealth } from "./health.ts";
-import { downloadAndCheckBackup, inspectBackup } from "./maintenance.ts";
+import { listTargets } from "../site/targets.ts";
+import { advisesRestore, runHealth } from "./health.ts";
+import { downloadAndCheckBackup } from "./maintenance.ts";
 import { remountVolume } from "./mistakes.ts";
 import type { ProcedureRun } from "./operator.ts";
 import { loseMajorityAndRecover } from "./recover.ts";
 import { killAndWipeNode, stopAndDisableNode } from "./repair.ts";
-import { chooseAndCheckLatestBackup, restoreAll } from "./restore.ts";
+import { restoreAll } from "./restore.ts";
+import { noteStore, restoreBySetting } from "./restore_setting.ts";
 
 /**
  * The real or apparent loss of a whole store, with the operator's steps that lead to a serving
@@ -41,9 +43,15 @@ export interface Disaster extends OptionalRunFeature {
 export const DISASTERS: readonly Disaster[] = [
   {
     name: "restore",
-    what: "all members lose their data, and restore a backup",
-    share: 0.15,
-    run: restoreAllFromRandomBackup,
+    what: "all members lose their data, and get a saved backup by snapshot restore",
+    share: 0.1,
+    run: restoreSavedBackup,
+  },
+  {
+    name: "restore-setting",
+    what: "all members restart with --restore, on their old directories or on empty ones",
+    share: 0.3,
+    run: async (job) => (await restoreBySetting(job, await noteStore(job))).revision,
   },
   {
     name: "recover",
@@ -53,9 +61,9 @@ export const DISASTERS: readonly Disaster[] = [
   },
   {
     name: "total-loss",
-    what: "all members lose their data, and start empty beside their scheduled backups",
+    what: "all members lose their data, and start empty; beside backups, they refuse and restore",
     share: 0.2,
-    run: wipeAllAndCheckRestoreAdvice,
+    run: wipeAllAndStart,
   },
   {
     name: "forgotten-volumes",
@@ -65,62 +73,51 @@ export const DISASTERS: readonly Disaster[] = [
   },
 ];
 
-/**
- * Whether a clock has been wrong, so that the dates of backups may put two stores in the wrong
- * order.
- */
-function hasAnyClockBeenWrong({ site }: ProcedureRun): boolean {
-  return site.wrongClocks.size > 0;
-}
-
-async function wipeAllAndCheckRestoreAdvice(job: ProcedureRun): Promise<number> {
-  const { site, operator } = job;
-  const lost = site.store;
-  for (const machine of site.members) machine.wipe(0);
-  site.store = site.bootstrap();
-  for (const machine of site.members) machine.start();
-  const hasBackup = () =>
-    [...site.members].some(({ backups }) => backups.goodOf(lost.name, { above: 1 }).length > 0);
-  const advice = () =>
-    job.retry("the finding about the lost store", async () => {
-      if (!hasBackup()) return null;
-      const findings = await runHealth(operator, site.members);
-      const isNamed = findings.some(({ problem }) => problem.includes("of another store"));
-      return advisedBackupPath(findings) ??
-        (isNamed && hasAnyClockBeenWrong(job)
-          ? null
-          : noResponseFailure("No finding names the restore"));
-    });
-  if (await advice() === null) return 0;
-  while (site.store.revision <= lost.revision) {
-    await operator.command((kv) =>
-      Promise.all(Array.from({ length: 50 }, () => kv.put("anew", 1)))
-    );
+/** Starts all members on empty directories. They begin an empty store, unless they have backups. */
+async function wipeAllAndStart(job: ProcedureRun): Promise<number> {
+  const { site, site: { world, plan, members } } = job;
+  if (!plan.hasBackups && !plan.hasBucket) {
+    for (const machine of members) machine.wipe(0);
+    site.store = site.bootstrap();
+    for (const machine of members) machine.start();
+    return 0;
   }
-  site.world.hit("an empty store passes the revision of a lost one's backups");
-  if (job.prng.chance(0.5)) return 0;
-  const name = basename(await advice() ?? "");
-  const host = [...site.members].find(({ backups }) => backups.goodOf(lost.name).includes(name));
-  if (host === undefined) return 0;
-  const backup = await inspectBackup(host.drive.files.readFile(BACKUP_DIRECTORY, name));
-  await restoreAll(job, backup);
-  return backup.revision;
+  const known = await noteStore(job);
+  job.waitsFor = "a backup in the reach of each member";
+  while (!await haveAllMembersBackups(job, known.storeId)) await job.pause(200, 500);
+  for (const machine of members) machine.wipe(0);
+  site.bootstrap();
+  for (const machine of members) machine.start();
+  const refusing = () => members.values().find(({ hasFailed }) => hasFailed);
+  const founder = () => members.values().find(({ run }) => !!run?.node);
+  await job.until("a refusal", () => (refusing() ?? founder()) !== undefined);
+  await job.pause(100, TIME_TO_SERVE_MS_MAX / 2);
+  if (founder() !== undefined) world.fail("founding", `${founder()!.name} begins an empty store`);
+  else if (!String(refusing()?.lastError ?? known.storeId).includes(known.storeId)) {
+    world.fail("founding", `The refusal does not name the store: ${refusing()!.lastError}`);
+  }
+  world.hit("empty members refuse to begin a store beside backups");
+  return (await restoreBySetting(job, known)).revision;
 }
 
-async function restoreAllFromRandomBackup(job: ProcedureRun): Promise<number> {
-  const { site, operator, prng } = job;
-  const scheduled = await chooseAndCheckLatestBackup(job, prng.pick([...site.members])!);
-  site.world.hit(
-    scheduled === null ? "a saved backup is restored" : "a scheduled backup is restored",
+async function haveAllMembersBackups({ site }: ProcedureRun, storeId: string): Promise<boolean> {
+  const holders = (await listTargets(site, site.members)).filter(({ backups, pieces }) =>
+    [...backups, ...pieces].some((file) => file.storeId === storeId && file.revision > 1)
   );
-  const backup = scheduled ?? prng.pick(operator.backups) ?? await downloadAndCheckBackup(job);
+  return holders.some(({ machine }) => machine === null) || holders.length === site.members.size;
+}
+
+async function restoreSavedBackup(job: ProcedureRun): Promise<number> {
+  const backup = job.prng.pick(job.operator.backups) ?? await downloadAndCheckBackup(job);
   await restoreAll(job, backup);
+  job.site.world.hit("a saved backup is restored");
   return backup.revision;
 }
 
 /**
  * Starts all members on empty directories, as if their volumes were not mounted, and then brings
- * the volumes back one by one. A restore from a backup may follow.
+ * the volumes back one by one. Without backups, they begin an accidental store meanwhile. With backups,
+ * a restore may follow.
  */
 async function startEmptyThenRemountVolumes(job: ProcedureRun): Promise<number> {
   const { site, operator, prng } = job;
@@ -148,14 +145,11 @@ async function startEmptyThenRemountVolumes(job: ProcedureRun): Promise<number> 
   );
   for (const machine of members) await job.ready(machine);
   site.world.hit("all volumes return after an accidental store");
-  if (!site.plan.hasBackups) return Infinity;
+  if (!site.plan.hasBackups && !site.plan.hasBucket) return Infinity;
   await job.pause(BACKUP_ROTATION_MS / 2, 1.5 * BACKUP_ROTATION_MS);
-  const advised = advisedBackupPath(await runHealth(operator, members));
-  if (advised !== undefined && !hasAnyClockBeenWrong(job)) {
-    site.world.fail(
-      "health",
-      `The store has all its data, and health advises to restore ${advised}`,
-    );
+  const advice = (await runHealth(operator, members)).find(advisesRestore);
+  if (advice !== undefined) {
+    site.world.fail("health", `The store has all its data, and health advises: ${advice.remedy}`);
   }
-  return prng.chance(0.5) ? await restoreAllFromRandomBackup(job) : Infinity;
+  return prng.chance(0.5) ? (await restoreBySetting(job, await noteStore(job))).revision : Infinity;
 }

@@ -38,8 +38,7 @@ export function advisesStoppingNode({ remedy }: Finding, { url }: Machine): bool
   return remedy.startsWith("Stop the node at") && remedy.includes(url);
 }
 
-/** Returns the path of the backup that a critical finding advises to restore, if one does. */
-export function advisedBackupPath(findings: readonly Finding[]): string | undefined {
-  return findings.filter(({ level }) => level === "critical")
-    .flatMap(({ remedy }) => /snapshot restore (\/\S+)/.exec(remedy)?.[1] ?? [])[0];
+/** Whether a finding advises to replace the running store with a backup. */
+export function advisesRestore({ remedy }: Finding): boolean {
+  return /snapshot restore|RAFTKV_RESTORE|--restore/.test(remedy);
 }

@@ -67,6 +67,8 @@ export const SINGLE_MEMBER_MISTAKES: readonly Procedure[] = [
       await stopAndDisableNode(job, machine);
       const id = machine.nodeId!.split(".")[0]!;
       if (prng.chance(0.6)) machine.flags = { id, cluster: `${id}=${machine.url}` };
+      // Any value of `--restore` but its own would make the node give up the directory.
+      if ("restore" in site.flags) machine.flags = { ...machine.flags, restore: "" };
       killAndWipeNode(job, machine);
       const isRestored = await maybeRestoreOnMachine(machine, backup);
       machine.hasOldSettings = !isRestored && !site.plan.heals;

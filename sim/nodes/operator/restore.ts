@@ -1,67 +1,15 @@
-// Follows "Restore" in docs/backup.md. The operator may try the old settings first, and repeats the
-// restore with new ones if the store does not serve.
-//
-// I71: The manual's steps choose the latest good backup of the store that the operator means.
-//
-// A violation:
-// 1. A host has backups of the real store, and newer ones of an accidental store.
-// 2. The operator asks for the latest backup.
-// 3. The command names one of the accidental store.
-//
-// Exceptions:
-// - A host without a good backup of the real store is not checked. It offers no right choice.
+// Restores a saved backup with `raftkv snapshot restore` on each member. The operator may try the old
+// settings first, and repeats the restore with new ones if the store does not serve.
+// `restore_setting.ts` has the restore by `--restore`.
 
 import { loadBackupFrom, restoreBackup } from "@raftkv/cli";
-import { storeToRestoreIfOnlyOne } from "@raftkv/core/identity";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";
-import { parseClusterList, parseScheduledBackupNames } from "@raftkv/server";
-import { storesOf } from "@raftkv/server/backup-files";
-import { BackupDamagedError } from "@raftkv/storage/backup";
-import { basename } from "node:path/posix";
-import { BACKUP_DIRECTORY } from "../checks/backups.ts";
+import { parseClusterList } from "@raftkv/server";
 import { Failure } from "../clients/store_client.ts";
 import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import { Store } from "../site/store.ts";
-import { inspectBackup } from "./maintenance.ts";
 import type { Backup, ProcedureRun } from "./operator.ts";
 import { remove, stopAndDisableNode, troubleshootUntilVoter } from "./repair.ts";
-
-/**
- * Returns the backup that `snapshot list --latest` names on a host. Returns null if it names none,
- * or if the host has no good backup of the current store. Among several stores, the operator
- * chooses the id that `member list` has printed.
- */
-export async function chooseAndCheckLatestBackup(
-  job: ProcedureRun,
-  host: Machine,
-): Promise<Backup | null> {
-  const { world, storeName } = job.site;
-  const { drive: { files }, backups } = host;
-  const { storeId } = await job.members();
-  const stores = storesOf(
-    parseScheduledBackupNames(files.fileNames(BACKUP_DIRECTORY), BACKUP_DIRECTORY),
-  );
-  const store = storeToRestoreIfOnlyOne(stores) ?? stores.find(({ name }) => name === storeId);
-  const good = backups.goodOf(storeName);
-  for (const { path } of store?.backups.toReversed() ?? []) {
-    const name = basename(path);
-    const backup = await inspectBackup(files.readFile(BACKUP_DIRECTORY, name)).catch(nullIfCorrupt);
-    if (backup === null) continue;
-    // A host with nothing but the backups of an accidental store offers no choice.
-    if (good.length === 0) return null;
-    if (!good.includes(name) || backups.goodOf(storeName, { above: backup.revision }).length > 0) {
-      world.fail("choice", `${host.name} offers ${name}, and the store's backups are ${good}`);
-    }
-    if (stores.length > 1) world.hit("a backup is chosen among several stores");
-    return backup;
-  }
-  return null;
-}
-
-function nullIfCorrupt(error: unknown): null {
-  if (error instanceof BackupDamagedError) return null;
-  throw error;
-}
 
 /**
  * Restores a backup with the settings of a host. Returns false if they lack `--id` or `--cluster`.

@@ -21,7 +21,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { ApplyContext, MachineResult, RunningMachine } from "@raftkv/embed";
-import { type MachineNode, startMachine, type StoreNode } from "@raftkv/server";
+import { type MachineNode, ProgramMachine, startMachine, type StoreNode } from "@raftkv/server";
 import type { PlainClient } from "../clients/plain_client.ts";
 import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import type { Application } from "../site/application.ts";
@@ -33,6 +33,7 @@ import {
   type BankState,
   type BankStateMachine,
   defineBankStateMachine,
+  NEWEST_BANK_RELEASE,
   type Payment,
   type Receipt,
 } from "./bank.ts";
@@ -86,6 +87,8 @@ export class BankProgram implements Application {
           `${host.name} applies the time ${timeMs}, which was no node's date`,
         );
       }
+      // A restore may replay the commands of the old store several times.
+      if (run.stateMachine === null) return;
       lastVersion = Math.max(lastVersion, machine.version);
       if (version < lastVersion || version > release) {
         const what = `version ${version} after ${lastVersion}, with release ${release}`;
@@ -115,6 +118,10 @@ export class BankProgram implements Application {
     };
     node.node.finished.then(onStopped, () => {});
     return node.node;
+  }
+
+  createMachine(): ReturnType<Application["createMachine"]> {
+    return ProgramMachine.from(defineBankStateMachine(NEWEST_BANK_RELEASE, () => {}).create());
   }
 
   read(client: PlainClient): Promise<unknown> {

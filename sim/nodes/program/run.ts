@@ -9,13 +9,15 @@
 import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkRevisionAndVotersAgree } from "../checks/agreement.ts";
+import { checkLogFollows, UPLOAD_RESUMES_MS_MAX } from "../checks/targets.ts";
 import { FAULTS } from "../faults.ts";
 import { CORRUPT_DISK_PROCEDURE } from "../operator/damage.ts";
 import { downloadAndCheckBackup, MAINTENANCE_PROCEDURES } from "../operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "../operator/members.ts";
 import type { ProcedureRun } from "../operator/operator.ts";
 import { restoreAll } from "../operator/restore.ts";
-import { drawPlan, type OptionalRunFeature, type Plan } from "../plan.ts";
+import { noteStore, restoreBySetting } from "../operator/restore_setting.ts";
+import { BUCKET_FEATURE, drawPlan, type OptionalRunFeature, type Plan } from "../plan.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
 import { buildSeedReport, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
@@ -37,8 +39,14 @@ const PROCEDURES_SHARED_WITH_KV = [
 
 const RESTORE_FEATURE: OptionalRunFeature = {
   name: "restore",
-  what: "all members lose their data, and restore a backup",
+  what: "all members lose their data, and get a saved backup by snapshot restore",
   share: 0.25,
+};
+
+const RESTORE_SETTING_FEATURE: OptionalRunFeature = {
+  name: "restore-setting",
+  what: "all members restart with --restore, on their old directories or on empty ones",
+  share: 0.35,
 };
 
 /** The faults, procedures and other optional parts that the plan of a run may enable. */
@@ -47,6 +55,8 @@ export const FEATURES: readonly OptionalRunFeature[] = [
   ...PROCEDURES_SHARED_WITH_KV,
   ...RELEASE_PROCEDURES,
   RESTORE_FEATURE,
+  RESTORE_SETTING_FEATURE,
+  BUCKET_FEATURE,
 ];
 
 /** Derives the plan of a run with a custom state machine from its seed. */
@@ -60,8 +70,12 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const world = new World(seed);
   world.trace.onLine = options.onLine ?? null;
   const program = new BankProgram(world, world.prngFor("release").pick([1, 1, 1, 2])!);
-  const run = new Run(new VirtualCluster(world, plan, program), program);
-  await world.run(() => run.carryOut());
+  const site = new VirtualCluster(world, plan, program);
+  const run = new Run(site, program);
+  await world.run(async () => {
+    await run.carryOut();
+    await site.targets.audit();
+  });
   return buildSeedReport(world, { seed, plan, answered: run.answered });
 }
 
@@ -93,12 +107,20 @@ class Run {
     const site = this.#site;
     await this.#storm.setUp();
     const before = await this.#runStorm("first", site.plan.stormMs);
-    if (!site.plan.faults.includes(RESTORE_FEATURE.name)) return;
-    await this.#storm.finish(RESTORE_FEATURE.name, async (job) => {
-      await backUpAndRestoreAllMembers(job);
-      if (isDeepStrictEqual(await this.#read(job), before)) return;
-      site.world.fail("backup", "The restored state differs from that of the backup");
-    });
+    if (site.plan.faults.includes(RESTORE_FEATURE.name)) {
+      await this.#storm.finish(RESTORE_FEATURE.name, async (job) => {
+        await backUpAndRestoreAllMembers(job);
+        if (isDeepStrictEqual(await this.#read(job), before)) return;
+        site.world.fail("backup", "The restored state differs from that of the backup");
+      });
+    } else if (site.plan.faults.includes(RESTORE_SETTING_FEATURE.name)) {
+      await this.#storm.finishUnderFaults(
+        RESTORE_SETTING_FEATURE.name,
+        async (job) => restoreBySetting(job, await noteStore(job)),
+      );
+      await this.#storm.finish("inspection", (job) => this.#awaitVersion(job));
+      this.#storm.operator.backups = [];
+    } else return;
     await this.#runStorm("second", site.plan.stormMs / 2);
   }
 
@@ -106,6 +128,7 @@ class Run {
   async #runStorm(name: string, stormMs: number): Promise<BankState> {
     const payments = new PaymentLoad(this.#site, this.#program, name);
     await this.#storm.run(payments, { name, stormMs });
+    await this.#storm.finish("upload", checkLogFollows, { afterMs: UPLOAD_RESUMES_MS_MAX });
     await checkRevisionAndVotersAgree(this.#site);
     const books = await this.#storm.finish("inspection", async (job) => {
       await this.#awaitVersion(job);

@@ -2,8 +2,10 @@
 // for the key-value store. `../program/bank_program.ts` implements it for a program with its own
 // state machine. Machines, the operator and the checks use it, so they work with either.
 
+import { KvStateMachine } from "@raftkv/core/kv";
 import { startNodeOn, type StoreNode } from "@raftkv/server";
 import type { PlainClient } from "../clients/plain_client.ts";
+import type { ReplayMachine } from "./catalog_imports.ts";
 import type { Machine } from "./machine.ts";
 import type { NodeStartOptions } from "./node_run.ts";
 
@@ -16,6 +18,8 @@ export interface Application {
   readonly token?: string;
   /** Starts the node of a machine. */
   start(machine: Machine, options: NodeStartOptions): Promise<StoreNode>;
+  /** Returns a state machine in its initial state, into which a check replays a backup. */
+  createMachine(): ReplayMachine;
   /** Makes a linearizable read at the node that `client` talks to. */
   read(client: PlainClient): Promise<unknown>;
   /** Makes a write and then a read at the node of `machine`, which `client` talks to. */
@@ -25,6 +29,7 @@ export interface Application {
 /** The key-value store, as `raftkv serve` runs it. */
 export const KV_STORE_APPLICATION: Application = {
   start: (_, { host, config, ...options }) => startNodeOn(host, config, options),
+  createMachine: () => new KvStateMachine(),
   read: (client) => client.get("ready"),
   // The write is a deletion, because even a full store accepts that.
   probe: (client) => client.request("DELETE", "/v1/kv/probe").then(() => client.get("probe")),

@@ -22,6 +22,9 @@
 //   a start.
 // - A node may skip a backup once `small-disk`, `full-disk` or `damaged-backup` has begun. It may
 //   report a backup that the run has corrupted.
+// - Once `bad-bucket` has begun, a node may report a failure of the bucket, and may exit for it during
+//   a start. Its service manager starts it again.
+// - A node that has lost its data may refuse to begin a store beside backups, or to repeat a restore.
 // - With a budget of a few KiB for its views, a node may end those of its scheduled backups.
 // - A procedure may announce an exit or a report, in `expectedErrors` and `expectedReports`. The
 //   decision to remove or replace a member does so.
@@ -39,9 +42,10 @@ import {
   type StoreNode,
 } from "@raftkv/server";
 import { readWholeLog } from "@raftkv/sim";
-import { CorruptLogError, SAVING_SNAPSHOT_NAME } from "@raftkv/storage";
+import { CorruptLogError, readIdentity, SAVING_SNAPSHOT_NAME } from "@raftkv/storage";
 import { BackupRetentionChecker } from "../checks/backups.ts";
-import type { Plan } from "../plan.ts";
+import { BUCKET_FAULT_NAME, type Plan } from "../plan.ts";
+import { BUCKET_ERROR_MESSAGE, type VirtualBucket } from "../world/bucket.ts";
 import type { Prng } from "../world/prng.ts";
 import { Drive, type FileCopy, IO_ERROR_MESSAGE } from "../world/drive.ts";
 import { HardwareClock } from "../world/hardware_clock.ts";
@@ -51,6 +55,7 @@ import { virtualHost } from "../world/virtual_host.ts";
 import { stackOf, type World } from "../world/world.ts";
 import { type Exit, NodeRun, type NodeStartOptions } from "./node_run.ts";
 import { RequiredRevisionTracker } from "./past_state.ts";
+import { BUCKET_ENV_VARIABLES } from "./targets.ts";
 
 /** The settings of a node, by the names of their command-line flags. */
 export type Flags = Readonly<Record<string, string>>;
@@ -68,6 +73,7 @@ const READ_BACK_FAILURE = "cannot be read back";
 interface MachineContext {
   readonly world: World;
   readonly network: Network;
+  readonly bucket: VirtualBucket;
   readonly plan: Plan;
   /** The names of the faults and procedures that have begun; see `VirtualCluster.begun`. */
   readonly begun: ReadonlySet<string>;
@@ -107,7 +113,7 @@ export class Machine {
   readonly backups: BackupRetentionChecker;
   /** The machine's IP address. */
   address: string;
-  /** The settings of this machine alone. They override the shared ones, from the next start on. */
+  /** The settings of this machine alone. They override the shared ones, from the next start on. An empty one removes the shared one. */
   flags: Flags = {};
   /** The size of the machine's memory, from the next start on. */
   memoryBytes: number = 2 ** 30;
@@ -145,6 +151,8 @@ export class Machine {
    * restart it.
    */
   hasFailed = false;
+  /** The error with which the last process has exited, while `hasFailed` is set. */
+  lastError: unknown = null;
   /** Called with each event that a node on this machine reports. */
   onEvent: (event: NodeEvent) => void = () => {};
   /** The factor by which the machine's processor is slower than usual. */
@@ -153,6 +161,7 @@ export class Machine {
    * The process that has exited for a disk fault and awaits its restart. Null cancels the restart.
    */
   #restart: Process | null = null;
+  #hasLostData = false;
   readonly #site: MachineContext;
   readonly #prng: Prng;
 
@@ -188,9 +197,10 @@ export class Machine {
   start(): void {
     this.isEnabled = true;
     if (this.run !== null) return;
-    const { world, network, plan: { storeMemory } } = this.#site;
+    const { world, network, bucket, plan: { storeMemory } } = this.#site;
     this.drive.onScratchRead = () => world.hit("a view reads from the scratch file");
-    const flags = { ...this.#site.flags, listen: network.hostOf(this.address), ...this.flags };
+    const all = { ...this.#site.flags, listen: network.hostOf(this.address), ...this.flags };
+    const flags = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== ""));
     this.#note(`starts ${Object.entries(this.flags).flat().join(" ")}`);
     network.silent.delete(this.address);
     this.hasFailed = false;
@@ -201,6 +211,7 @@ export class Machine {
       process,
       host: virtualHost(process, {
         network,
+        bucket,
         drive: this.drive,
         prng: this.#prng,
         clock: this.clock.mount(process, errorMs),
@@ -208,7 +219,7 @@ export class Machine {
       }),
       config: loadNodeConfig({
         flags: { ...flags, data: DATA_DIRECTORY },
-        env: NODE_ENV_VARIABLES,
+        env: { ...NODE_ENV_VARIABLES, ..."backup-url" in flags && BUCKET_ENV_VARIABLES },
         file: null,
       }),
       segmentBytesMax: this.#site.plan.segmentBytes,
@@ -224,6 +235,7 @@ export class Machine {
           onOpened: async (store) => {
             // A fault may spoil some of the reads.
             do this.wholeLog = await readWholeLog(store); while (this.wholeLog === null);
+            if (run.config.restore !== undefined) run.clusterId = await this.#readClusterId();
           },
         }),
       onEvent: (event) => this.#onEvent(run, event),
@@ -268,6 +280,12 @@ export class Machine {
     this.#note("loses its data");
     this.drive.empty(DATA_DIRECTORY);
     this.isEnabled = false;
+    this.#hasLostData = true;
+    this.forgetData(revision);
+  }
+
+  /** Forgets what the data directory held, since the next node runs on other data. See `wipe`. */
+  forgetData(revision: number): void {
     this.isStray = this.hasOldSettings = this.isDamaged = false;
     this.nodeId = this.configuration = null;
     this.past = new RequiredRevisionTracker(revision);
@@ -301,6 +319,12 @@ export class Machine {
     this.past.beganDamaged = volume.wasDamaged;
   }
 
+  async #readClusterId(): Promise<string> {
+    const copy = new Drive(this.#prng, 0);
+    this.drive.copyTo(copy, DATA_DIRECTORY);
+    return (await readIdentity(DATA_DIRECTORY, { vfs: copy.files }))!.clusterId;
+  }
+
   #onEvent(run: NodeRun, event: NodeEvent): void {
     if (!run.process.isAlive) return;
     const { kind, ...fields } = event;
@@ -311,6 +335,7 @@ export class Machine {
     this.onEvent(event);
     run.majorityReports?.onEvent(event);
     if (event.kind === "joining" || event.kind === "awaits_promotion") run.waitsFor = event.problem;
+    if (event.kind === "restore_waits") run.waitsFor = event.problem;
     if (event.kind === "peer_up") run.peers.add(event.peer);
     if (event.kind === "peer_down") run.peers.delete(event.peer);
     if (event.kind === "clock_skew") run.skewedPeers.add(event.peer);
@@ -333,6 +358,7 @@ export class Machine {
       // The report is true while the reads of all files hang, those of backups too.
       if (this.drive.hungReads === "") return;
     }
+    if (event.kind === "backup_failed" && this.#isOfBucketFault(event.reason)) return;
     if (event.kind === "backup_saved") this.backups.onSaved(event.file);
     if (event.kind === "backup_failed" && this.backups.maybeTakeReport(event.reason)) return;
     if (event.kind === "backup_failed" && this.#maySkip(event.reason)) {
@@ -354,6 +380,11 @@ export class Machine {
       ["small-disk", "full-disk", "damaged-backup"].some((name) => begun.has(name));
   }
 
+  #isOfBucketFault(message: string): boolean {
+    return message.includes(BUCKET_ERROR_MESSAGE) ||
+      (message.includes("The bucket has not responded") && this.#site.begun.has(BUCKET_FAULT_NAME));
+  }
+
   #isOfDiskFault(message: string): boolean {
     const { begun } = this.#site;
     return message.includes(IO_ERROR_MESSAGE) ||
@@ -371,10 +402,15 @@ export class Machine {
     if (this.#isOfDiskFault(String(exit.error)) && !(exit.error instanceof CorruptLogError)) {
       return this.#restartLater(run, exit.error);
     }
-    const { name } = exit.error as Error;
+    if (run.node === null && this.#isOfBucketFault(String(exit.error))) {
+      return this.#scheduleRestart(run);
+    }
+    const { name, message } = exit.error as Error;
+    this.lastError = exit.error;
     this.isEnabled = false;
     this.hasFailed = true;
     if (this.expectedErrors.some((start) => String(exit.error).startsWith(start))) return;
+    if (this.#hasLostData && this.nodeId === null && REFUSAL_BESIDE_BACKUPS.test(message)) return;
     if (JOIN_ERROR_NAMES.includes(name) && this.#mayBeRefused(run)) return;
     const rule = name === "NotAMemberError" || name === "RunsTwiceError" ? "place" : "exception";
     this.#site.world.fail(rule, `${this.name} (${this.nodeId}) exits: ${stackOf(exit.error)}`);
@@ -391,14 +427,19 @@ export class Machine {
    * Restarts the node after a pause, as the service manager does after exit code 1. It fails the
    * run if the node exited for a full disk after it had finished starting.
    */
-  #restartLater({ process, node }: NodeRun, error: unknown): void {
+  #restartLater(run: NodeRun, error: unknown): void {
     const { world } = this.#site;
+    const { node } = run;
     if (String(error).includes(IO_ERROR_MESSAGE)) world.hit("a node exits for an I/O error");
     else if (node !== null && !String(error).includes(READ_BACK_FAILURE)) {
       world.fail("fullDisk", `${this.name} exits: ${stackOf(error)}`);
     }
+    this.#scheduleRestart(run);
+  }
+
+  #scheduleRestart({ process }: NodeRun): void {
     this.#restart = process;
-    world.queue.after(RESTART_DELAY_MS, () => {
+    this.#site.world.queue.after(RESTART_DELAY_MS, () => {
       if (this.#restart === process && this.isEnabled) this.start();
     });
   }
@@ -418,6 +459,9 @@ export class Machine {
  * settings.
  */
 const JOIN_ERROR_NAMES = ["NotAMemberError", "JoinRefusedError", "ConfigError"];
+
+/** The errors with which an empty node refuses to begin a store, or to repeat a restore. */
+const REFUSAL_BESIDE_BACKUPS = /has backups of|was restored before/;
 
 /**
  * The pause before the service manager restarts a node. It is `RestartSec` of

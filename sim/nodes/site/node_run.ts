@@ -41,6 +41,8 @@ export class NodeRun {
   stateMachine: unknown = null;
   /** Whether the node has reported that it ended a read to stay within its memory. */
   hasEndedReads = false;
+  /** The cluster of a node that has `--restore`; null for any other, and while it starts. */
+  clusterId: string | null = null;
   /** The id of the node's data directory; null while it starts. */
   incarnation: string | null = null;
   /** The last reason that the node has reported for waiting to join or to be promoted. */

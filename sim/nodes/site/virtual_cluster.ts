@@ -15,15 +15,20 @@ import { BACKUP_FLAGS } from "../checks/backups.ts";
 import { DiskLedger } from "../checks/disk_ledger.ts";
 import { MajorityReportChecker } from "../checks/majority_reports.ts";
 import { ObservedNode } from "../checks/observed_node.ts";
+import type { RestoreChecker } from "../checks/restores.ts";
+import { TargetChecker } from "../checks/targets.ts";
 import type { Plan } from "../plan.ts";
+import { VirtualBucket } from "../world/bucket.ts";
 import type { Prng } from "../world/prng.ts";
 import { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
 import type { World } from "../world/world.ts";
 import { type Application, KV_STORE_APPLICATION } from "./application.ts";
+import { AppliedStates } from "./applied_states.ts";
 import { DATA_DIRECTORY, type Flags, Machine } from "./machine.ts";
 import type { NodeRun } from "./node_run.ts";
 import { Store } from "./store.ts";
+import { BUCKET_FLAGS } from "./targets.ts";
 
 /** The value of `--quota-bytes` for every node, unless a procedure changes or removes that flag. */
 export const QUOTA_BYTES = 1_572_864;
@@ -33,7 +38,14 @@ export class VirtualCluster {
   readonly world: World;
   readonly plan: Plan;
   readonly network: Network;
+  readonly bucket: VirtualBucket;
   readonly application: Application;
+  /** The states that the nodes have had. */
+  readonly states: AppliedStates;
+  /** The checker of what the nodes store in the bucket and in their directories of backups. */
+  readonly targets: TargetChecker;
+  /** The checker of a restore by `--restore`, while one is in progress. */
+  restore: RestoreChecker | null = null;
   /** All machines that exist. */
   readonly machines = new Set<Machine>();
   /** The machines that are voters, or are rejoining as voters after the loss of a disk. */
@@ -75,6 +87,10 @@ export class VirtualCluster {
     this.plan = plan;
     this.#prng = world.prngFor("addresses");
     this.network = new Network(world, plan.latencyMs);
+    this.bucket = new VirtualBucket(world);
+    this.states = new AppliedStates(world);
+    this.targets = new TargetChecker(this);
+    this.targets.start();
     this.flags = sharedFlags(plan);
     for (let count = 0; count < plan.founders; count++) this.members.add(this.addMachine());
     this.store = this.bootstrap();
@@ -153,6 +169,7 @@ export class VirtualCluster {
     const address = this.newAddress();
     const machine = new Machine(this, `m${++this.#machineCount}`, address);
     this.machines.add(machine);
+    this.targets.follow(machine);
     return machine;
   }
 
@@ -234,6 +251,7 @@ export class VirtualCluster {
     this.network.delaysMs.clear();
     this.network.lookupsMs.clear();
     this.network.unthrottle();
+    this.bucket.faults.clear();
     for (const machine of this.machines) {
       machine.run?.process.pause(false);
       machine.drive.clearFaults();
@@ -285,6 +303,8 @@ export class VirtualCluster {
    * checks to it. It is called before the node's event loop starts.
    */
   onStarted(machine: Machine, parts: ReplicaLoopParts): void {
+    this.restore?.onStarted(machine, parts);
+    this.states.follow(parts);
     if (machine.nodeId === null && !this.store.awaits({ id: parts.replica.id, url: machine.url })) {
       machine.isStray = true;
       this.world.note(`${machine.name} is a stray`);
@@ -355,6 +375,9 @@ function sharedFlags(plan: Plan): Flags {
     ...plan.historyRevisions === null
       ? {}
       : { "history-revisions-max": `${plan.historyRevisions}` },
+    ...plan.hasBucket
+      ? { ...BUCKET_FLAGS, "backup-interval-ms": `${plan.bucketIntervalMs}`, "backup-keep": "2" }
+      : {},
     ...plan.hasBackups ? BACKUP_FLAGS : {},
   };
 }

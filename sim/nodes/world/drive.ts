@@ -43,6 +43,8 @@ export class Drive {
   onLogRead: ((bytes: Uint8Array) => void) | null = null;
   /** Called before each operation other than a read. */
   onChange: () => void = () => {};
+  /** Called before a node renames a file outside its data directory. */
+  onNaming: (from: string, to: string) => void = () => {};
   /** Called with the new path when a node has renamed a file outside its data directory. */
   onNamed: (path: string) => void = () => {};
   /** Called when a node has removed a file outside its data directory. */
@@ -169,7 +171,7 @@ interface MountedDiskOptions {
   /** The time at which each file was last opened for writing, by path. */
   readonly modifiedMs: Map<string, number>;
   readonly dateMs: () => number;
-  readonly observer: Pick<Drive, "onNamed" | "onRemoved" | "onScratchRead">;
+  readonly observer: Pick<Drive, "onNaming" | "onNamed" | "onRemoved" | "onScratchRead">;
   /** Waits while the scratch file hangs, and returns the fault that hits its next operation. */
   readonly scratchFault: () => Promise<ScratchFault["kind"] | null>;
 }
@@ -261,6 +263,7 @@ class MountedDisk implements Disk {
   }
 
   async rename(from: string, to: string): Promise<void> {
+    this.#mount.observer.onNaming(from, to);
     await (await this.#directory(dirname(from))).rename(basename(from), basename(to));
     this.#mount.observer.onNamed(to);
   }

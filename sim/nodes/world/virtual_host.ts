@@ -1,9 +1,10 @@
 // Builds the `Host` of a simulated node. `Host` is the interface through which production code
-// reaches its clock, scheduler, randomness, disk and network. Here all of them are simulated.
+// reaches its clock, scheduler, randomness, disk, network and bucket. Here all of them are simulated.
 // `../site/machine.ts` builds one for each start of a node.
 
 import { type Clock, type Host, PortTakenError, Scheduler } from "@raftkv/server";
 import { peerSocketOfWs } from "@raftkv/transport";
+import type { VirtualBucket } from "./bucket.ts";
 import type { Prng } from "./prng.ts";
 import type { Drive } from "./drive.ts";
 import { HttpClient } from "./fetch.ts";
@@ -15,6 +16,7 @@ import { VirtualWebSocket } from "./web_socket.ts";
 interface Hardware {
   readonly network: Network;
   readonly drive: Drive;
+  readonly bucket: VirtualBucket;
   readonly prng: Prng;
   readonly clock: Clock;
   /** The memory of the machine; 1 GiB if not given. */
@@ -24,7 +26,7 @@ interface Hardware {
 /** Returns the `Host` through which the production code of a node uses the simulated hardware. */
 export function virtualHost(
   process: Process,
-  { network, drive, prng, clock, memoryBytes = GIB }: Hardware,
+  { network, drive, bucket, prng, clock, memoryBytes = GIB }: Hardware,
 ): Host {
   return {
     clock,
@@ -37,9 +39,7 @@ export function virtualHost(
     randomBytes: (count) => prng.bytes(count),
     disk: drive.mount(process),
     network: createHostNetwork(process, network),
-    openBucket: () => {
-      throw new Error("The simulator has no bucket");
-    },
+    openBucket: () => bucket.mount(process),
     resources: {
       collectGarbage: () => {},
       memoryLimits: () => ({ memoryBytes, heapBytes: GIB / 2 }),

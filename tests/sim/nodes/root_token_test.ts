@@ -42,7 +42,7 @@ async function startApart(site: VirtualCluster, apartMs: number): Promise<void> 
 async function inEachSeed(script: (site: VirtualCluster) => Promise<void>): Promise<void> {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const world = new World(seed);
-    const plan = { ...planOf(seed), founders: 3, hasBackups: false };
+    const plan = { ...planOf(seed), founders: 3, hasBackups: false, hasBucket: false };
     await world.run(() => script(new VirtualCluster(world, plan, FIRST_HAS_TOKEN)));
     assertEquals(world.violation, null, `seed ${seed}`);
   }

@@ -23,6 +23,7 @@ async function catchUp(
     ...planOf(1),
     founders,
     hasBackups: false,
+    hasBucket: false,
   });
   const backlog = { ...way, count: COUNT, textBytes: VALUE_TEXT_BYTES_MAX };
   let sentBytes = 0;

@@ -36,6 +36,7 @@ export async function withMachines(
   const site = new VirtualCluster(world, {
     ...plan,
     hasBackups: false,
+    hasBucket: false,
     syncMs: 1,
     latencyMs: 5,
     faults: [],
