@@ -28,10 +28,14 @@ export interface ChainPoint {
   readonly floor: number;
 }
 
-/** A piece of the log, as its name describes it. It holds the entries after `floor`, up to `index`. */
-export interface LogPiece extends ChainPoint, Omit<StoredFile, "name"> {
-  /** Its path in the target. */
+/** A state that a file in a target ends with. */
+export interface StoredPoint extends ChainPoint, Omit<StoredFile, "name"> {
+  /** The path of the file. */
   readonly path: string;
+}
+
+/** A piece of the log, as its name describes it. It holds the entries after `floor`, up to `index`. */
+export interface LogPiece extends StoredPoint {
   /** The cluster of its store. */
   readonly clusterId: string;
   /** The id of its store. */

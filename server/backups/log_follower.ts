@@ -10,7 +10,13 @@ import { type LogPieceHeader, LogPieceWriter } from "@raftkv/storage/log-piece";
 import { sleep } from "../host/clock.ts";
 import type { Host, Timer } from "../host/host.ts";
 import { OBJECT_BYTES } from "./bucket_target.ts";
-import { type ChainPoint, chainPointOf, epochOf, pieceNameOf } from "./log_chain.ts";
+import {
+  type ChainPoint,
+  chainPointOf,
+  epochOf,
+  pieceNameOf,
+  type StoredPoint,
+} from "./log_chain.ts";
 
 /** The time between two uploads. It sets what a restore loses, and what a bucket costs. */
 const UPLOAD_INTERVAL_MS = 5_000;
@@ -40,12 +46,14 @@ export interface LogSource {
 
 /** The target of the log. */
 export interface LogSink {
+  /** Whether the target still has a file, as far as it can tell without a request. */
+  has(point: StoredPoint): Promise<boolean>;
   /** Lists the target, and returns the newest state of the node's history that a restore reaches. */
-  findEnd(): Promise<ChainPoint | null>;
+  findEnd(): Promise<StoredPoint | null>;
   /** Writes a backup of the present state, and returns that. */
-  saveBackup(): Promise<ChainPoint | null>;
+  saveBackup(): Promise<StoredPoint | null>;
   /** Stores a piece, and returns the state at its end. */
-  putPiece(name: string, bytes: Uint8Array): Promise<ChainPoint>;
+  putPiece(name: string, bytes: Uint8Array): Promise<StoredPoint>;
   /** Called after each attempt: with its error, or with null. */
   onAttempt(failure: { readonly error: unknown } | null): void;
 }
@@ -62,7 +70,7 @@ export class LogFollower {
   readonly #sink: LogSink;
   readonly #signal: AbortSignal;
   /** The newest state in the target; null until it is listed, or if it has none that the log continues. */
-  #end: ChainPoint | null = null;
+  #end: StoredPoint | null = null;
   /** No entry between `#end` and this index needs an upload. */
   #quietIndex = 0;
   /** The monotonic time up to which the target has all writes; null unless the node leads or just has. */
@@ -87,7 +95,7 @@ export class LogFollower {
   }
 
   /** The newest state that the node knows to be in the target. */
-  get end(): ChainPoint | null {
+  get end(): StoredPoint | null {
     return this.#end;
   }
 
@@ -142,6 +150,8 @@ export class LogFollower {
 
   async #upload(): Promise<void> {
     const { replica, machine, mayChange } = this.#source;
+    // Any member that shares a directory may delete its log to make room.
+    if (this.#end !== null && !await this.#sink.has(this.#end)) this.forget();
     if (this.#end === null) [this.#end, this.#quietIndex] = [await this.#sink.findEnd(), 0];
     const end = this.#end;
     const { storeId, revision, stateHash } = machine;
@@ -194,7 +204,7 @@ export class LogFollower {
   async #put(
     bytes: Uint8Array,
     { entry, previous, present }: { entry: Entry; previous: ChainPoint; present: PresentState },
-  ): Promise<ChainPoint | null> {
+  ): Promise<StoredPoint | null> {
     const { host, clusterId, skewMs } = this.#source;
     const { point: { last, history }, storeId } = present;
     const terms = history?.terms ?? [];

@@ -16,7 +16,7 @@ import type { NodeEvent } from "../monitor/node_events.ts";
 import type { AdminService, ServingNode, StoreView } from "../service/services.ts";
 import { type BackedUpStateMachine, BackupSet } from "./backup_set.ts";
 import type { DataDirectorySpaceNeeds } from "./disk_space.ts";
-import { type ChainPoint, chainPointOf, type LogPiece, parsePieceNames } from "./log_chain.ts";
+import { chainPointOf, type LogPiece, parsePieceNames, type StoredPoint } from "./log_chain.ts";
 import { LogFollower, type LogSource } from "./log_follower.ts";
 import { summarizeOtherStoresBackups } from "./other_stores.ts";
 import { Retention } from "./retention.ts";
@@ -85,6 +85,7 @@ export class ScheduledBackups {
     this.#log = new StoredLog(target, () => this.#progressMs = clock.nowMs());
     this.#retention = new Retention({ ...options, backups: this.#backups, log: this.#log });
     this.follower = new LogFollower(options, {
+      has: async ({ path }) => await target.sizeBytesOf(path) !== null,
       findEnd: () => this.#mutex.runExclusive(() => this.#listAll()),
       saveBackup: () => this.#mutex.runExclusive(() => this.#saveOwnState()),
       putPiece: (name, bytes) => this.#putPiece(name, bytes),
@@ -170,9 +171,11 @@ export class ScheduledBackups {
   }
 
   async #check(): Promise<boolean> {
-    const { target, machine, host: { clock } } = this.#options;
+    const { target, machine, replica, host: { clock } } = this.#options;
     // A backup without the id of its store could never be attributed to that store.
     if (machine.storeId === null) return false;
+    // Without a leader, nothing would come of a listing but its cost.
+    if (target.isRemote && replica.status().leaderId === null) return false;
     if (this.#isUnchanged) this.#sinceMs = this.#unchangedAtMs = clock.dateMs();
     const mayRest = target.isRemote && this.#isConfirmed && this.#failures.schedule === null &&
       !this.#backups.needsComparison && !this.#isReviewDue && !this.#isDue;
@@ -188,7 +191,7 @@ export class ScheduledBackups {
     const { isRemote } = this.#options.target;
     await this.#backups.list();
     await this.#backups.verifyLatest();
-    if (isRemote || this.#isReviewDue) await this.#listLog();
+    if (isRemote || this.#isReviewDue || this.#lostPieces.length > 0) await this.#listLog();
     try {
       const hasNewPieces = this.#log.foreign.length !== this.#lostPieces.length;
       if (!this.#isConfirmed || this.#backups.needsComparison || hasNewPieces) {
@@ -208,7 +211,7 @@ export class ScheduledBackups {
       paths !== this.#backups.intact.map(({ path }) => path).join();
   }
 
-  async #listAll(): Promise<ChainPoint | null> {
+  async #listAll(): Promise<StoredPoint | null> {
     await this.#backups.list();
     return await this.#listLog();
   }
@@ -219,7 +222,7 @@ export class ScheduledBackups {
    *
    * @throws {BackupKeyError} if the node cannot open the newest backup or the newest piece
    */
-  async #listLog(): Promise<ChainPoint | null> {
+  async #listLog(): Promise<StoredPoint | null> {
     const { machine, target, host: { clock } } = this.#options;
     const uploaded = this.follower.end;
     const newest = (await this.#log.list(machine.storeId!)).at(-1);
@@ -294,7 +297,7 @@ export class ScheduledBackups {
   }
 
   /** Saves the state that the node has applied, which it can do even while it stops. */
-  async #saveOwnState(): Promise<ChainPoint | null> {
+  async #saveOwnState(): Promise<StoredPoint | null> {
     // The schedule may have written one while this call waited for it.
     const end = await this.#listAll();
     if (end !== null && end.index > (this.follower.end?.index ?? 0)) return end;
@@ -304,7 +307,7 @@ export class ScheduledBackups {
     return await this.#save(view);
   }
 
-  async #save({ point, revision, storeId, slices }: StoreView): Promise<ChainPoint | null> {
+  async #save({ point, revision, storeId, slices }: StoreView): Promise<StoredPoint | null> {
     const { service, clusterId, sizeBytesMax, target, host, onEvent } = this.#options;
     const identity = { clusterId, nodeId: service.nodeId as NodeId };
     const header = { identity, takenAtMs: host.clock.dateMs(), revision, point };
@@ -326,7 +329,7 @@ export class ScheduledBackups {
     return await this.#listLog();
   }
 
-  async #putPiece(name: string, bytes: Uint8Array): Promise<ChainPoint> {
+  async #putPiece(name: string, bytes: Uint8Array): Promise<StoredPoint> {
     const { target } = this.#options;
     if (await this.#retention.spareBytes() < bytes.length) {
       await this.#mutex.runExclusive(() => this.#retention.requireSpaceFor(bytes.length));

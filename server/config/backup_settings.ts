@@ -36,6 +36,10 @@ export function readBackupConfig(
   const keep = reader.read(BACKUP_SETTINGS.backupKeep) ?? KEEP_DEFAULT;
   const bucket = readBucketConfig(reader);
   if (directory === null && bucket === null) return null;
+  if (/^s3:/i.test(directory ?? "")) {
+    const source = reader.sourceOf(BACKUP_SETTINGS.backupDir);
+    throw new ConfigError(source, "Expected a directory: For a bucket, set --backup-url");
+  }
   if (directory !== null && (resolve(directory) + sep).startsWith(resolve(dataDirectory) + sep)) {
     throw new ConfigError(
       reader.sourceOf(BACKUP_SETTINGS.backupDir),

@@ -26,13 +26,17 @@ export interface RestoredCluster {
 export type Survey =
   | RestoredCluster
   | { readonly kind: "wait"; readonly reason: string }
+  /** The node's settings name only some members, and another member lists these. */
+  | { readonly kind: "longer_list"; readonly list: string[] }
   | { readonly kind: "ready"; readonly offers: ReadonlyMap<string, Offer> };
 
 /** The member that asks. */
 interface Asker {
   readonly url: string;
   readonly offer: Offer;
-  /** The URLs outside the list at which the old clusters had members. */
+  /** Whether the node's settings name all members. */
+  readonly hasWholeList: boolean;
+  /** The URLs at which the old clusters had members. */
   readonly formerUrls: readonly string[];
   /** The clusters of the backup and of the data directory, where there are any. */
   readonly formerClusterIds: readonly (string | undefined)[];
@@ -40,16 +44,15 @@ interface Asker {
 
 /** Asks all listed and former members once. */
 export async function surveyMembers(client: MembersClientOptions, asker: Asker): Promise<Survey> {
-  const { url: own, offer, formerUrls } = asker;
+  const { url: own, offer, formerUrls, hasWholeList } = asker;
+  const known = [...new Set([...offer.list, ...formerUrls])];
   const request = {
     ...client,
     ...UNLIMITED_DNS_WAIT_OPTION,
     timeoutMs: POLL_TIMEOUT_MS,
     isStale: true,
   };
-  const urls = [...offer.list, ...formerUrls].filter((url) =>
-    url !== own && url !== PORTLESS_NODE_URL
-  );
+  const urls = known.filter((url) => url !== own && url !== PORTLESS_NODE_URL);
   const results = new Map(
     await Promise.all(
       urls.map(async (url) => [url, await sendMembersRequest(url, request)] as const),
@@ -57,8 +60,13 @@ export async function surveyMembers(client: MembersClientOptions, asker: Asker):
   );
   const restored = findRestoredCluster([...results.values()], asker);
   if (restored !== null) return restored;
+  const longer = results.values().map(offerIn).find((other) =>
+    other !== undefined && other.list.length > offer.list.length &&
+    offer.list.every((url) => other.list.includes(url))
+  );
+  if (longer !== undefined && !hasWholeList) return { kind: "longer_list", list: longer.list };
   const offers = new Map<string, Offer>();
-  for (const url of [...offer.list, ...formerUrls]) {
+  for (const url of known) {
     const result = results.get(url);
     const found = url === own ? offer : offerIn(result);
     const reason = found
