@@ -1,6 +1,7 @@
 // All mutants, by what they concern.
 
 import { ACCESS } from "./families/access.ts";
+import { BACKUPS } from "./families/backups.ts";
 import { CLIENT, CLIENT_EXCUSED } from "./families/client.ts";
 import { CONDUCT, CONDUCT_EXCUSED } from "./families/conduct.ts";
 import { DENO_KV } from "./families/deno_kv.ts";
@@ -53,6 +54,7 @@ export const FAMILIES: Families = {
   proposals: { title: "Writes across a change of leader", mutants: PROPOSAL_BUGS, excused: [] },
   local_state: { title: "Answers from a node's own state", mutants: LOCAL_STATE, excused: [] },
   nodes: { title: "Whole nodes", mutants: NODES, excused: [] },
+  backups: { title: "Backup targets and restores", mutants: BACKUPS, excused: [] },
   hardware: { title: "The disks and clocks of whole nodes", mutants: HARDWARE, excused: [] },
   conduct: {
     title: "Causeless elections, strangers, bounds",

@@ -100,7 +100,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     row: "own 252",
     bug: "a node forgets a lost history when it restarts",
     file: "server/backups/schedule.ts",
-    anchor: "await this.#directory.updateMarks();",
+    anchor: "await this.#backups.updateMarks();",
     replacement: "",
     killer: {
       harness: "test",
@@ -109,23 +109,11 @@ export const FAILING_DISKS: readonly Mutant[] = [
     },
   },
   {
-    row: "own 253",
-    bug: "the oldest remaining backup counts as the beginning of a store",
-    file: "core/identity/backups.ts",
-    anchor: "each.sinceMs ?? each.takenAtMs",
-    replacement: "each.takenAtMs",
-    killer: {
-      harness: "test",
-      file: "server/backups/history_test.ts",
-      name: "of two stores that share a backup directory, only the newer",
-    },
-  },
-  {
     row: "own 254",
     bug: "a damaged backup satisfies the schedule",
-    file: "server/backups/schedule.ts",
-    anchor: "await this.#directory.verifyLatest(this.#validBackups);",
-    replacement: "",
+    file: "server/backups/backup_set.ts",
+    anchor: "for (const backup of this.intact.toReversed()) {",
+    replacement: "for (const backup of this.intact.slice(0, 0)) {",
     killer: {
       harness: "test",
       file: "server/backups/history_test.ts",

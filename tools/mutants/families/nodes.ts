@@ -202,19 +202,16 @@ export const NODES: readonly Mutant[] = [
   },
   {
     row: "own 214",
-    bug: "an empty store prunes the backups of the lost store that had its cluster id",
-    file: "server/backups/directory.ts",
-    anchor: "carriesStoreId(backup, this.#options.machine.storeId)",
-    replacement: "backup.storeId !== null",
-    killer: nodeSeeds(["I64", "I59"], {
-      only: ["total-loss"],
-      plan: ["1 nodes", "scheduled backups"],
-    }),
+    bug: "a restored store takes the backups of the lost store for its own, and prunes them",
+    file: "core/identity/backups.ts",
+    anchor: 'return compareIds(backup.storeId, storeId) === "same";',
+    replacement: "return backup.storeId !== null;",
+    killer: nodeSeeds(["I64"], { only: ["restore"], plan: ["1 nodes", "scheduled backups"] }),
   },
   {
     row: "own 215",
     bug: "a node that is short of space keeps its latest backup without reading it",
-    file: "server/backups/directory.ts",
+    file: "server/backups/backup_set.ts",
     anchor: "if (path === this.#verified) return true;",
     replacement: 'if (path !== "") return true;',
     killer: nodeSeeds(["I64"], {
@@ -334,19 +331,6 @@ export const NODES: readonly Mutant[] = [
     killer: nodeSeeds(["I61", "I69"], {
       only: ["lost-founder"],
       plan: ["3 nodes", "grown from one"],
-    }),
-  },
-  {
-    row: "own 243",
-    bug:
-      "any other store of the cluster id counts as lost, so health advises to restore an accidental one",
-    file: "core/identity/backups.ts",
-    anchor: "storeExistsSinceMs(store) <= runningSinceMs",
-    replacement: "true",
-    killer: nodeSeeds(["I70"], {
-      only: ["forgotten-volumes"],
-      plan: ["1 nodes", "scheduled backups"],
-      stormMsMax: 6_000,
     }),
   },
   {

@@ -181,7 +181,7 @@ export const SLOWNESS: readonly Mutant[] = [
   {
     row: "own 366",
     bug: "a backup syncs megabytes at once",
-    file: "server/backups/files.ts",
+    file: "server/backups/directory_target.ts",
     anchor: "< BYTES_BETWEEN_SYNCS",
     replacement: "< 8 * BYTES_BETWEEN_SYNCS",
     killer: {
