@@ -4,7 +4,8 @@
 // 1. The cluster goes through a storm: the faults and most operator procedures of the key-value
 //    store, and upgrades of the program, begin at random times.
 // 2. All members must have the same state, and it must match the results of the payments.
-// 3. In some runs, the operator restores a backup on all members, and a second storm follows.
+// 3. In some runs, the operator restores all members, by `snapshot restore` or by `--restore`, and a
+//    second storm follows.
 
 import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
