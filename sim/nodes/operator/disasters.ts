@@ -82,6 +82,10 @@ async function wipeAllAndStart(job: ProcedureRun): Promise<number> {
     for (const machine of members) machine.start();
     return 0;
   }
+  // A short storm may not have had a write.
+  while (site.store.revision <= EMPTY_STORE_REVISION_MAX) {
+    await job.retry("a write", () => job.operator.command((kv) => kv.put("before", 1)));
+  }
   const known = await noteStore(job);
   job.waitsFor = "a backup in the reach of each member";
   while (!await haveAllMembersBackups(job, known.storeId)) await job.pause(200, 500);
@@ -100,9 +104,14 @@ async function wipeAllAndStart(job: ProcedureRun): Promise<number> {
   return (await restoreBySetting(job, known)).revision;
 }
 
+/** A store without any write has revision 2 if it requires tokens. */
+const EMPTY_STORE_REVISION_MAX = 2;
+
 async function haveAllMembersBackups({ site }: ProcedureRun, storeId: string): Promise<boolean> {
   const holders = (await listTargets(site, site.members)).filter(({ backups, pieces }) =>
-    [...backups, ...pieces].some((file) => file.storeId === storeId && file.revision > 1)
+    [...backups, ...pieces].some((file) =>
+      file.storeId === storeId && file.revision > EMPTY_STORE_REVISION_MAX
+    )
   );
   return holders.some(({ machine }) => machine === null) || holders.length === site.members.size;
 }
