@@ -13,7 +13,8 @@
 // I103: Retention removes nothing that a kept moment needs. The newest state of a store stays, and so
 // does the log after each backup that stays. The log of a run never outgrows its space.
 //
-// I104: A working target has each acknowledged write after five seconds and the upload.
+// I104: A working target has each acknowledged write after five seconds and the upload. After a
+// fault, the status of the leader shows when it works again.
 //
 // A violation:
 // 1. A target has two backups, and the log between them.
@@ -30,19 +31,21 @@
 
 import { basename, dirname } from "node:path/posix";
 import { crc32 } from "node:zlib";
-import { BackupDamagedError } from "@raftkv/storage/backup";
-import { decodeLogPiece } from "@raftkv/storage/log-piece";
-import type { ProcedureRun } from "../operator/operator.ts";
-import type { AppliedState } from "../site/applied_states.ts";
+import type { ClusterStatusAnswer } from "@raftkv/core/api";
 import {
-  chainFrom,
+  type Base,
   type History,
   planRestore,
   readHistories,
   restoreState,
   spansOf,
   storeNamesIn,
-} from "../site/catalog_imports.ts";
+} from "@raftkv/server/backup-files";
+import { BackupDamagedError } from "@raftkv/storage/backup";
+import { decodeLogPiece } from "@raftkv/storage/log-piece";
+import { Failure } from "../clients/store_client.ts";
+import { type ProcedureRun, resultOrFailure } from "../operator/operator.ts";
+import type { AppliedState } from "../site/applied_states.ts";
 import type { Machine } from "../site/machine.ts";
 import { listTargets, nameOfTarget, type SiteListing } from "../site/targets.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
@@ -56,7 +59,7 @@ const AUDIT_INTERVAL_MS_MEAN = 4_000;
 const DATE_ERROR_MS_MAX = 500;
 
 /** The time between two uploads of the log, and a second for the upload. */
-export const UPLOAD_MS_MAX = 6_000;
+const UPLOAD_MS_MAX = 6_000;
 
 /** The time in which a leader finds that a target works again: a request that hangs, and a pause. */
 export const UPLOAD_RESUMES_MS_MAX = 65_000;
@@ -134,7 +137,7 @@ export class TargetChecker {
     const reaches = new Map<string, number>();
     for (const { bases, pieces } of histories) {
       for (const base of bases) {
-        const { index } = chainFrom(base, pieces).at(-1) ?? base;
+        const index = reachOf(base, pieces);
         reaches.set(base.path, Math.max(index, reaches.get(base.path) ?? 0));
       }
     }
@@ -233,6 +236,14 @@ export class TargetChecker {
   }
 }
 
+/** Returns the index up to which the pieces of a history continue one of its backups. */
+function reachOf(base: Base, pieces: History["pieces"]): number {
+  return pieces.reduce(
+    (end, { floor, index }) => floor <= end ? Math.max(end, index) : end,
+    base.index,
+  );
+}
+
 /** The faults that may leave a directory less space than its backups and its log take. */
 const SPACE_FAULTS = ["small-disk", "full-disk", "damaged-backup"];
 
@@ -257,29 +268,43 @@ export function checkStateOfMoment(
 export async function newestIndexIn(listing: SiteListing, storeId: string): Promise<number> {
   const ends = (await readHistories(listing, storeId)).flatMap(({ bases, pieces }) =>
     bases.filter(({ path }) => !listing.machine?.backups.isCorrupted(path))
-      .map((base) => (chainFrom(base, pieces).at(-1) ?? base).index)
+      .map((base) => reachOf(base, pieces))
   );
   return Math.max(0, ...ends);
 }
 
 /**
- * Checks that the targets of the leader get a write once they have recovered from the faults, and the
- * next write within `UPLOAD_MS_MAX` (I104).
+ * Checks that the leader reports its targets as current soon after the faults, and that they then get a
+ * write within `UPLOAD_MS_MAX` (I104).
  */
 export async function checkLogFollows(job: ProcedureRun): Promise<void> {
-  const { site, site: { world, plan }, operator } = job;
+  const { site, site: { world, plan, bucket }, operator } = job;
   if (!plan.hasBackups && !plan.hasBucket) return;
-  for (const limitMs of [UPLOAD_RESUMES_MS_MAX, UPLOAD_MS_MAX]) {
-    await job.until("a leader", () => site.leader !== undefined);
-    const [leader, term] = [site.leader!, site.store.term];
-    const index = leader.run!.status!.lastIndex + 1;
-    await job.retry("a write", () => site.application.probe(operator.curl(leader), leader));
-    const lacking = await untilUploaded(site, { leader, index, limitMs });
-    if (site.leader !== leader || site.store.term !== term) return;
-    if (lacking === null) continue;
-    return world.fail("follows", `${lacking} lacks entry ${index} after ${limitMs} ms`);
-  }
-  world.hit("a target has a write within seconds");
+  await job.until("a leader", () => site.leader !== undefined && !bucket.isDisturbed);
+  const [leader, term] = [site.leader!, site.store.term];
+  const hasStayed = () => site.leader === leader && site.store.term === term;
+  job.waitsFor = `the report of ${leader.name} that its targets are current`;
+  while (hasStayed() && !await reportsCurrentTargets(job, leader)) await job.pause(500, 1_000);
+  if (!hasStayed()) return;
+  const index = leader.run!.status!.lastIndex + 1;
+  await job.retry("a write", () => site.application.probe(operator.curl(leader), leader));
+  const lacking = await untilUploaded(site, { leader, index, limitMs: UPLOAD_MS_MAX });
+  if (lacking === null) world.hit("a target has a write within seconds");
+  else if (hasStayed()) world.fail("follows", `${lacking} lacks entry ${index}`);
+}
+
+async function reportsCurrentTargets(
+  { site: { plan }, operator }: ProcedureRun,
+  leader: Machine,
+): Promise<boolean> {
+  const status = await resultOrFailure(
+    operator.curl(leader).request<ClusterStatusAnswer>("GET", "/cluster/status"),
+  );
+  if (status instanceof Failure) return false;
+  const { backups, bucket } = status.nodes.find(({ id }) => id === leader.nodeId)?.host ?? {};
+  return [...plan.hasBackups ? [backups] : [], ...plan.hasBucket ? [bucket] : []].every((target) =>
+    target?.failure === undefined && (target?.behindMs ?? Infinity) < UPLOAD_MS_MAX
+  );
 }
 
 /** Waits until all targets of a leader have an entry. Returns one that lacks it at the limit, or null. */

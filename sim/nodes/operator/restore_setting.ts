@@ -15,10 +15,10 @@
 // - If the members refuse the latest state for the writes of a survivor, the operator adds a moment.
 // - If they fail at a backup that the run has corrupted, the operator restores a saved file instead.
 
+import { readHistories, spansOf, storeNamesIn } from "@raftkv/server/backup-files";
 import { checkStateOfMoment, newestIndexIn } from "../checks/targets.ts";
 import { RestoreChecker } from "../checks/restores.ts";
 import type { AppliedState } from "../site/applied_states.ts";
-import { readHistories, spansOf, storeNamesIn } from "../site/catalog_imports.ts";
 import type { Flags, Machine } from "../site/machine.ts";
 import { listTargets } from "../site/targets.ts";
 import { downloadAndCheckBackup } from "./maintenance.ts";

@@ -4,8 +4,8 @@
 
 import { KvStateMachine } from "@raftkv/core/kv";
 import { startNodeOn, type StoreNode } from "@raftkv/server";
+import type { ReplayMachine } from "@raftkv/server/backup-files";
 import type { PlainClient } from "../clients/plain_client.ts";
-import type { ReplayMachine } from "./catalog_imports.ts";
 import type { Machine } from "./machine.ts";
 import type { NodeStartOptions } from "./node_run.ts";
 

@@ -1,22 +1,17 @@
 // The backup targets of a run as the operator and the checks read them: at once, and without faults.
 
-import { basename, dirname } from "node:path/posix";
-import { type Host, loadNodeConfig } from "@raftkv/server";
-import {
-  BackupGoneError,
-  type BackupTarget,
-  listTarget,
-  openTargets,
-  type TargetListing,
-} from "./catalog_imports.ts";
+import { concatBytes } from "@raftkv/core/bytes";
+import { type BackupTarget, listTarget, type TargetListing } from "@raftkv/server/backup-files";
 import { BACKUP_DIRECTORY } from "../checks/backups.ts";
 import type { VirtualBucket } from "../world/bucket.ts";
 import type { Drive } from "../world/drive.ts";
 import type { Machine } from "./machine.ts";
 import type { VirtualCluster } from "./virtual_cluster.ts";
 
+const BUCKET_URL = "s3://simulated/backups";
+
 /** The flag that gives a node the bucket. */
-export const BUCKET_FLAGS = { "backup-url": "s3://simulated/backups" };
+export const BUCKET_FLAGS = { "backup-url": BUCKET_URL };
 
 /** The secrets that a node with the bucket needs. */
 export const BUCKET_ENV_VARIABLES = {
@@ -54,38 +49,56 @@ export function nameOfTarget({ machine }: SiteListing): string {
   return machine === null ? "the bucket" : `the directory of ${machine.name}`;
 }
 
-function bucketTargetOf({ direct }: VirtualBucket): BackupTarget {
-  const { backups } = loadNodeConfig({
-    flags: BUCKET_FLAGS,
-    env: BUCKET_ENV_VARIABLES,
-    file: null,
-  });
-  const clock = { setTimer: () => ({ cancel() {} }) };
-  const host = { clock, openBucket: () => direct } as unknown as Host;
-  return openTargets(backups, { host, signal: new AbortController().signal })[0]!;
+/** The name of an object: that of its file, the upload, the key, its number, and a mark on the last. */
+const OBJECT_NAME_PATTERN = /^(.+)\.(\w{16}\.\w{8})\.(\d+)\.end$/;
+
+function bucketTargetOf(bucket: VirtualBucket): BackupTarget {
+  const files = new Map<string, () => Uint8Array>();
+  for (const object of bucket.names) {
+    const [, name, upload, last] = OBJECT_NAME_PATTERN.exec(object) ?? [];
+    if (name === undefined || files.has(name)) continue;
+    const parts = Array.from({ length: Number(last) }, (_, at) => `${name}.${upload}.${at}`);
+    const contents = [...parts, object].map((part) => bucket.read(part) ?? new Uint8Array());
+    files.set(name, () => concatBytes(contents));
+  }
+  return readOnlyTargetOf(BUCKET_URL, files);
 }
 
-/** Returns a directory that can only be read. It hides the files that a power cut could take. */
+/** It leaves out the files that a power cut could take. */
 function directoryTargetOf({ files }: Drive): BackupTarget {
-  const namesIn = (path: string) =>
-    new Set(files.fileNames(path)).difference(new Set(files.unsyncedNames(path)));
-  const read = (path: string) =>
-    files.fileNames(dirname(path)).includes(basename(path))
-      ? files.readFile(dirname(path), basename(path))
-      : null;
-  const reader: Pick<BackupTarget, "location" | "isRemote" | "list" | "get" | "sizeBytesOf"> = {
-    location: BACKUP_DIRECTORY,
-    isRemote: false,
+  const synced = new Map<string, () => Uint8Array>();
+  for (const folder of ["", "log/"]) {
+    const path = `${BACKUP_DIRECTORY}/${folder}`.slice(0, -1);
+    const unsynced = new Set(files.unsyncedNames(path));
+    for (const name of files.fileNames(path).filter((each) => !unsynced.has(each))) {
+      synced.set(folder + name, () => files.readFile(path, name));
+    }
+  }
+  return readOnlyTargetOf(BACKUP_DIRECTORY, synced);
+}
+
+/** @param files The functions that read the files, by their paths below `location`. */
+function readOnlyTargetOf(
+  location: string,
+  files: ReadonlyMap<string, () => Uint8Array>,
+): BackupTarget {
+  const read = (path: string) => files.get(path.slice(location.length + 1))!();
+  const refuse = () => Promise.reject(new Error("Cannot change a target: A check only reads it"));
+  return {
+    location,
+    isRemote: location === BUCKET_URL,
+    keyId: "",
     list(folder) {
-      const path = folder === "" ? BACKUP_DIRECTORY : `${BACKUP_DIRECTORY}/log`;
-      return Promise.resolve(Array.from(namesIn(path), (name) => ({ name })));
+      const paths = [...files.keys()].filter((path) => path.startsWith("log/") === (folder !== ""));
+      return Promise.resolve(paths.map((path) => ({ name: path.slice(folder.length) })));
     },
     async *get(path) {
-      const bytes = read(path);
-      if (bytes === null) throw new BackupGoneError(path);
-      yield bytes;
+      yield read(path);
     },
-    sizeBytesOf: (path) => Promise.resolve(read(path)?.length ?? null),
+    sizeBytesOf: (path) => Promise.resolve(read(path).length),
+    put: refuse,
+    remove: refuse,
+    prepare: refuse,
+    sync: refuse,
   };
-  return reader as BackupTarget;
 }

@@ -19,7 +19,7 @@ export const BUCKET_ERROR_MESSAGE = "The provider has failed";
 export const BUCKET_FAULT_KINDS = ["slow", "failing", "forgetful", "hung"] as const;
 
 /** A fault of the bucket. */
-export interface BucketFault {
+interface BucketFault {
   readonly kind: typeof BUCKET_FAULT_KINDS[number];
   /** The fraction of the requests that it hits; all if not given. */
   readonly share?: number;
@@ -30,18 +30,17 @@ export interface BucketFault {
 }
 
 /** The kind of a request to a bucket. */
-export type BucketRequestKind = keyof Bucket;
+type BucketRequestKind = keyof Bucket;
 
 interface StoredObject extends BucketObject {
   readonly bytes: Uint8Array;
   readonly key: string;
 }
 
-/** Carries out a request by calling `effect`. */
-type Send = <Result>(
-  request: { readonly kind: BucketRequestKind; readonly signal: AbortSignal },
-  effect: () => Result,
-) => Promise<Result>;
+interface BucketRequest {
+  readonly kind: BucketRequestKind;
+  readonly signal: AbortSignal;
+}
 
 /** The mean time in which a request or a response arrives. */
 const TRAVEL_MS_MEAN = 15;
@@ -62,6 +61,8 @@ export class VirtualBucket {
   /** Called when a node has removed an object. */
   onRemoved: (name: string, by: Process) => void = () => {};
   readonly #objects = new Map<string, StoredObject>();
+  /** The senders of the requests that a fault has hit, until those have ended. */
+  readonly #disturbed = new Map<Promise<unknown>, Process>();
   readonly #world: World;
   readonly #prng: Prng;
 
@@ -75,17 +76,25 @@ export class VirtualBucket {
     return [...this.#objects.keys()].sort();
   }
 
-  /** Access that takes no virtual time and has no faults. The operator and the checks use it. */
-  get direct(): Bucket {
-    return this.#open(null, (_, effect) => Promise.try(effect));
+  /** Whether a node still waits for a request that a fault has hit. */
+  get isDisturbed(): boolean {
+    return this.#disturbed.values().some(({ isAlive }) => isAlive);
+  }
+
+  /** Returns the content of an object at once, for the operator and the checks. */
+  read(name: string): Uint8Array | undefined {
+    return this.#objects.get(name)?.bytes;
+  }
+
+  /** Deletes an object at once, as the operator does. */
+  delete(name: string): void {
+    this.#objects.delete(name);
   }
 
   /** Returns the interface through which a process uses the bucket, with delays and faults. */
   mount(process: Process): Bucket {
-    return this.#open(process, (request, effect) => this.#send(process, request, effect));
-  }
-
-  #open(process: Process | null, send: Send): Bucket {
+    const send = <Result>(request: BucketRequest, effect: () => Result) =>
+      this.#send(process, request, effect);
     const objects = this.#objects;
     return {
       put: (name, view, { key, signal }) => {
@@ -107,7 +116,7 @@ export class VirtualBucket {
         send({ kind: "list", signal }, () => this.#page(start, after)),
       remove: (name, { signal }) =>
         send({ kind: "remove", signal }, () => {
-          if (!objects.delete(name) || process === null) return;
+          if (!objects.delete(name)) return;
           this.#world.note(`the bucket removes ${name}`);
           this.onRemoved(name, process);
         }),
@@ -125,7 +134,7 @@ export class VirtualBucket {
 
   #send<Result>(
     process: Process,
-    { kind, signal }: Parameters<Send>[0],
+    { kind, signal }: BucketRequest,
     effect: () => Result,
   ): Promise<Result> {
     const prng = this.#prng;
@@ -136,6 +145,11 @@ export class VirtualBucket {
     const fault = this.faults.values().find(({ address = process.address, share = 1 }) =>
       address === process.address && prng.chance(share)
     );
+    if (fault !== undefined) {
+      const onEnded = () => this.#disturbed.delete(promise);
+      this.#disturbed.set(promise, process);
+      promise.then(onEnded, onEnded);
+    }
     if (fault?.kind === "hung") return promise;
     const travelMs = () =>
       prng.between(0.5, 1.5) * TRAVEL_MS_MEAN +

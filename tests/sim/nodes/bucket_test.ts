@@ -167,3 +167,22 @@ Deno.test(
       assert(site.world.nowMs - startMs < 5_000, `${site.world.nowMs - startMs} ms`);
     }),
 );
+
+Deno.test(
+  "uploads whose responses are lost are repeated under other names",
+  heavy,
+  () =>
+    withBucket(async (site, operator) => {
+      const { world, bucket } = site;
+      const fault = { kind: "forgetful" } as const;
+      bucket.onRequest = (kind) =>
+        kind === "put" ? bucket.faults.add(fault) : bucket.faults.delete(fault);
+      const before = bucket.requests.put;
+      const index = await write(operator);
+      // The checker of I101 sees each object.
+      await world.until(() => bucket.requests.put > before + 10);
+      bucket.onRequest = () => {};
+      bucket.faults.clear();
+      await assertUploaded(site, index, UPLOAD_RESUMES_MS_MAX);
+    }, { founders: 1, bucketIntervalMs: 5_000 }),
+);

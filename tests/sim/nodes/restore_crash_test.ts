@@ -66,7 +66,7 @@ async function restoreWithEachCrash(
     // The backups of the last restored store would forbid a second restore.
     await world.sleep(100);
     for (const name of bucket.names.filter((each) => !each.includes(storeId))) {
-      await bucket.direct.remove(name, { signal: new AbortController().signal });
+      bucket.delete(name);
     }
     for (const member of members) member.start();
     const hasCrashed = crashAt(site, { machine, step, crash });

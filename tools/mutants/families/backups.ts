@@ -20,7 +20,7 @@ export const BACKUPS: readonly Mutant[] = [
     file: "server/backups/bucket_target.ts",
     anchor: "this.#host.randomBytes(8).toHex()",
     replacement: "new Uint8Array(8).toHex()",
-    killer: nodeSeeds(["I101"], { only: ["bucket", "bad-bucket"], plan: ["1 nodes"] }),
+    killer: namedTest(BUCKET_TEST, "uploads whose responses are lost"),
   },
   {
     row: "own 667",
