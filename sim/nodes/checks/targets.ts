@@ -74,6 +74,8 @@ interface AuditedStore {
 
 /** Checks the contents of all targets of a run (I100 to I103). */
 export class TargetChecker {
+  /** Whether a script has damaged a target on purpose, so that the audits wait. */
+  isSuspended = false;
   readonly #site: VirtualCluster;
   readonly #prng: Prng;
   /** The checksum of each object that the bucket has ever had. */
@@ -113,7 +115,7 @@ export class TargetChecker {
     world.spawn(async () => {
       for (;;) {
         await world.sleep(this.#prng.waitMs(AUDIT_INTERVAL_MS_MEAN));
-        await this.audit();
+        if (!this.isSuspended) await this.audit();
       }
     });
   }

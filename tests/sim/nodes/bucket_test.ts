@@ -186,3 +186,24 @@ Deno.test(
       await assertUploaded(site, index, UPLOAD_RESUMES_MS_MAX);
     }, { founders: 1, bucketIntervalMs: 5_000 }),
 );
+
+Deno.test(
+  "the hourly listing finds a gap in the log, and the leader uploads it again",
+  heavy,
+  () =>
+    withBucket(async (site, operator) => {
+      const { bucket, targets, world } = site;
+      await assertUploaded(site, await write(operator), UPLOAD_RESUMES_MS_MAX);
+      const pieces = bucket.names.filter((name) => name.startsWith("log/"));
+      const index = await write(operator);
+      await assertUploaded(site, index, UPLOAD_RESUMES_MS_MAX);
+      targets.isSuspended = true;
+      for (const name of pieces) bucket.delete(name);
+      assertEquals(
+        await untilUploaded(site, { leader: site.leader!, index, limitMs: 0 }),
+        "the bucket",
+      );
+      await world.sleep(HOUR_MS);
+      await assertUploaded(site, index, UPLOAD_RESUMES_MS_MAX);
+    }, { founders: 1, flags: SLOW_TIMING, bucketIntervalMs: 720 * HOUR_MS }),
+);

@@ -82,7 +82,7 @@ export const BACKUPS: readonly Mutant[] = [
     file: "server/backups/schedule.ts",
     anchor: "if ((end?.index ?? 0) < (uploaded?.index ?? 0)) this.follower.forget();",
     replacement: "",
-    killer: namedTest("server/restore/log_test.ts", "a listing that finds a piece or all backups"),
+    killer: namedTest(BUCKET_TEST, "the hourly listing finds a gap in the log"),
   },
   {
     row: "own 674",
