@@ -14,7 +14,7 @@
 // Exceptions:
 // - Only files that were synced are compared, since a power cut may change the others.
 
-import { crc32 } from "node:zlib";
+import { bytesEqual } from "@raftkv/core/bytes";
 import type { ReplicaLoopParts } from "@raftkv/server";
 import type { AppliedState, IdentifiedMachine } from "../site/applied_states.ts";
 import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
@@ -27,8 +27,8 @@ export class RestoreChecker {
   state: AppliedState | null = null;
   readonly #site: VirtualCluster;
   readonly #storeId: string;
-  /** The checksums of the old files of each machine, by their names. */
-  readonly #files = new Map<Machine, ReadonlyMap<string, number>>();
+  /** The contents of the old files of each machine, by their names. */
+  readonly #files = new Map<Machine, ReadonlyMap<string, Uint8Array>>();
   #clusterId: string | null = null;
 
   /** @param storeId The store that is restored. */
@@ -45,7 +45,7 @@ export class RestoreChecker {
     const kept = machine.drive.read(DATA_DIRECTORY).filter(({ name }) =>
       /^(?:wal-.*|snapshot-\d+\.bin)$/.test(name) && !unsynced.includes(name)
     );
-    this.#files.set(machine, new Map(kept.map(({ name, bytes }) => [name, crc32(bytes)])));
+    this.#files.set(machine, new Map(kept.map(({ name, bytes }) => [name, bytes])));
     machine.forgetData(0);
   }
 
@@ -65,9 +65,9 @@ export class RestoreChecker {
     this.#site.restore = null;
     for (const [{ name, drive }, before] of this.#files) {
       const now = drive.read(DATA_DIRECTORY);
-      for (const [file, checksum] of before) {
+      for (const [file, bytes] of before) {
         const isKept = now.some((each) =>
-          each.name.startsWith(file) && crc32(each.bytes) === checksum
+          each.name.startsWith(file) && bytesEqual(each.bytes, bytes)
         );
         if (isKept) world.hit("a restore moves old files aside");
         else world.fail("keptFiles", `${name} has deleted or changed ${file}`);

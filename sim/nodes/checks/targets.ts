@@ -30,8 +30,8 @@
 // - I104 is checked only after a fault phase, and only if the leader stays.
 
 import { basename, dirname } from "node:path/posix";
-import { crc32 } from "node:zlib";
 import type { ClusterStatusAnswer } from "@raftkv/core/api";
+import { bytesEqual } from "@raftkv/core/bytes";
 import {
   type Base,
   type History,
@@ -78,8 +78,8 @@ export class TargetChecker {
   isSuspended = false;
   readonly #site: VirtualCluster;
   readonly #prng: Prng;
-  /** The checksum of each object that the bucket has ever had. */
-  readonly #checksums = new Map<string, number>();
+  /** The content of each object that the bucket has ever had. */
+  readonly #contents = new Map<string, Uint8Array>();
   /** The findings of the last audit, by target and store. */
   readonly #audited = new Map<string, AuditedStore>();
   /** Returns the store id of each process that has run a node. */
@@ -215,8 +215,7 @@ export class TargetChecker {
   }
 
   #onStored(name: string, bytes: Uint8Array): void {
-    const checksum = crc32(bytes);
-    if (this.#checksums.getOrInsert(name, checksum) !== checksum) {
+    if (!bytesEqual(this.#contents.getOrInsert(name, bytes), bytes)) {
       this.#site.world.fail("oneContent", `The object ${name} gets a second content`);
     }
     if (name.startsWith("log/")) this.#checkPiece(name, bytes);
