@@ -175,4 +175,12 @@ export const BACKUPS: readonly Mutant[] = [
       "no node founds a store beside a target that it cannot read",
     ),
   },
+  {
+    row: "own 684",
+    bug: "an object reaches the bucket unencrypted",
+    file: "server/host/system_bucket.ts",
+    anchor: "const body = await seal(bytes, { name, key });",
+    replacement: "const body = bytes;",
+    killer: namedTest("server/bucket/target_test.ts", "no request to a bucket has the content"),
+  },
 ];
