@@ -166,6 +166,9 @@ export class LogFollower {
       return;
     }
     this.#end = await this.#sink.saveBackup();
+    // Another member's backup may have brought the target forward, but not up to this state.
+    const index = this.#end?.index ?? 0;
+    if (index > (end?.index ?? 0) && index < point.last.index) await this.#upload();
   }
 
   async #isQuietUpTo({ last }: SnapshotPoint, end: ChainPoint): Promise<boolean> {

@@ -153,10 +153,12 @@ export class Retention {
     const { backups } = this.#options;
     // A new file has appeared. Delete nothing until the next check has compared it with the store.
     if (backups.needsComparison) return;
-    const excess = backups.rotated.length - count;
+    const needed = this.#options.log.neededByForeign;
+    const mayGo = ({ path }: { readonly path: string }) => !needed.has(path);
+    const excess = backups.rotated.filter(mayGo).length - count;
     if (excess >= 0) this.hasDeletedForSpace = false;
     if (excess <= 0) return;
-    for (const backup of (await backups.deletable("rotation")).slice(0, excess)) {
+    for (const backup of (await backups.deletable("rotation")).filter(mayGo).slice(0, excess)) {
       await backups.remove(backup);
     }
   }

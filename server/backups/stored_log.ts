@@ -48,6 +48,20 @@ export class StoredLog {
     return spaceOf(this.#own.filter(({ index }) => index > (this.#bases[0]?.index ?? 0)));
   }
 
+  /** The paths of the own backups and pieces that lead to the pieces of another history. */
+  get neededByForeign(): ReadonlySet<string> {
+    const paths = new Set<string>();
+    let end = -1;
+    for (const { floor, index } of this.foreign) {
+      const base = floor > end ? this.#bases.find((each) => each.index <= floor) : undefined;
+      end = Math.max(end, index);
+      if (base === undefined) continue;
+      const before = this.#own.filter((piece) => piece.index > base.index && piece.floor < floor);
+      for (const { path } of [base, ...before]) paths.add(path);
+    }
+    return paths;
+  }
+
   /** Lists the pieces of a store, and returns them. Call `update` next. */
   async list(storeId: string): Promise<readonly LogPiece[]> {
     const pieces = parsePieceNames(await this.#target.list("log/"), this.#target.location);
@@ -93,7 +107,8 @@ export class StoredLog {
       for (const piece of span) kept.add(piece);
       nextIndex = base.index;
     }
-    await this.#remove(this.#own.filter((piece) => !kept.has(piece)));
+    const needed = this.neededByForeign;
+    await this.#remove(this.#own.filter((piece) => !kept.has(piece) && !needed.has(piece.path)));
   }
 
   /** Deletes all pieces of the node's history, so that only the backups remain. */

@@ -233,3 +233,35 @@ Deno.test(
     ]);
   }),
 );
+
+Deno.test(
+  "rotation keeps the backup and the log that lead to a lost history",
+  inLab(async (lab) => {
+    const settings = { ...IN_BUCKET, BACKUP_KEEP: "2" };
+    await lab.found([lab.one], settings);
+    await writePieces(lab, [2]);
+    const copy = lab.one.drive.read(DATA);
+    await writePieces(lab, [3]);
+    lab.one.kill();
+    lab.one.drive.write(DATA, copy);
+    const kv = await lab.run([lab.one], { ...settings, BACKUP_INTERVAL_MS: "5s" });
+    await writePieces(lab, [4, 5, 6, 7, 8]);
+    const { count, others: [lost] } = (await kv.status()).nodes[0]!.host!.bucket!;
+    assertEquals([count, await restored(lab, { ...settings, RESTORE: lost!.store })], [3, 3]);
+  }),
+);
+
+Deno.test(
+  "a moment between two backups of one state is restored without any log",
+  inLab(async (lab) => {
+    const settings = { ...IN_DIRECTORY, BACKUP_INTERVAL_MS: "5s" };
+    const store = await lab.found([lab.one], settings);
+    await lab.untilUploaded();
+    const moment = await lab.moment();
+    await lab.untilUploaded();
+    await writePieces(lab, [2]);
+    lab.one.kill();
+    lab.one.drive.empty("/backups/log");
+    assertEquals(await restored(lab, { ...settings, RESTORE: `${store}@${moment}` }), 1);
+  }),
+);
