@@ -30,18 +30,11 @@ export {
   type ScheduledBackup,
   withStoreStartTime,
 } from "./backups/files.ts";
-export {
-  beginNewStore,
-  markIn,
-  type NewStore,
-  type RestorableMachine,
-} from "./backups/new_store.ts";
-export { chainFrom } from "./backups/log_chain.ts";
-export { openTargets } from "./backups/open_targets.ts";
+export { beginNewStore, markIn } from "./backups/new_store.ts";
 export { type ReplayMachine, restoreState } from "./backups/replay.ts";
 export { findHistory, planRestore, type RestorePlan } from "./backups/restore_plan.ts";
 export { type StoreBackups, storesOf } from "./backups/stores.ts";
-export { BackupGoneError, BackupKeyError, type BackupTarget } from "./backups/target.ts";
+export { BackupKeyError, type BackupTarget } from "./backups/target.ts";
 export { RESTORE_SETTING } from "./config/restore_setting.ts";
 
 /** Returns a directory of this machine as a target. */

@@ -23,7 +23,7 @@ export {
   type NodeConfig,
 } from "./config/config.ts";
 export { type ConfigSources, type Setting, variableOf } from "./config/config_sources.ts";
-export type { Bucket, BucketAddress, BucketObject, KeyedRequest } from "./host/bucket.ts";
+export type { Bucket, BucketObject } from "./host/bucket.ts";
 export {
   type Clock,
   type Disk,
@@ -67,7 +67,6 @@ export type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
 export type { NodeIdentity } from "@raftkv/storage";
 export { recoveredMembers } from "./node/recovered_state.ts";
 export type { TlsMode } from "./config/security.ts";
-export { parseScheduledBackupNames } from "./backups/files.ts";
 export { timingOf } from "./config/timing.ts";
 export { repeat, sleep } from "./host/clock.ts";
 export { systemHost } from "./host/system_host.ts";

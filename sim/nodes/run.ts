@@ -18,7 +18,7 @@ import {
   listWriteOnceEntries,
 } from "./checks/agreement.ts";
 import { CLOCK_JUMP_PROCEDURE } from "./checks/clocks.ts";
-import { checkLogFollows, UPLOAD_RESUMES_MS_MAX } from "./checks/targets.ts";
+import { checkLogFollows, UPLOAD_RESUMES_MS_MAX } from "./operator/log_follows.ts";
 import { checkViewsAreReleased } from "./checks/views.ts";
 import { EMBEDDED_CLIENT_FEATURE } from "./clients/embedded.ts";
 import { FAILOVER_FEATURES, startOneCallKindClients } from "./clients/failover.ts";

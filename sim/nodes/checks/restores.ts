@@ -19,20 +19,22 @@ import type { ReplicaLoopParts } from "@raftkv/server";
 import type { AppliedState, IdentifiedMachine } from "../site/applied_states.ts";
 import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import { Store } from "../site/store.ts";
-import type { VirtualCluster } from "../site/virtual_cluster.ts";
+import type { CheckedSite } from "../site/targets.ts";
+
+type RestoringSite = CheckedSite & { restore: RestoreChecker | null };
 
 /** Checks the nodes that start with `--restore`, and makes theirs the current store of the site. */
 export class RestoreChecker {
   /** The state of the old store with which the new one has begun; null until then. */
   state: AppliedState | null = null;
-  readonly #site: VirtualCluster;
+  readonly #site: RestoringSite;
   readonly #storeId: string;
   /** The contents of the old files of each machine, by their names. */
   readonly #files = new Map<Machine, ReadonlyMap<string, Uint8Array>>();
   #clusterId: string | null = null;
 
   /** @param storeId The store that is restored. */
-  constructor(site: VirtualCluster, storeId: string) {
+  constructor(site: RestoringSite, storeId: string) {
     this.#site = site;
     this.#storeId = storeId;
     site.restore = this;

@@ -13,9 +13,6 @@
 // I103: Retention removes nothing that a kept moment needs. The newest state of a store stays, and so
 // does the log after each backup that stays. The log of a run never outgrows its space.
 //
-// I104: A working target has each acknowledged write after five seconds and the upload. After a
-// fault, the status of the leader shows when it works again.
-//
 // A violation:
 // 1. A target has two backups, and the log between them.
 // 2. A node deletes the log before the newer backup, and keeps the older one.
@@ -27,11 +24,9 @@
 // - Nothing is replayed once the members may have different contents.
 // - A moment is compared with the true dates only while no clock has been wrong, and while the store has
 //   one history.
-// - I104 is checked only after a fault phase, and only if the leader stays.
 
 import { basename, dirname } from "node:path/posix";
-import type { ClusterStatusAnswer } from "@raftkv/core/api";
-import { bytesEqual } from "@raftkv/core/bytes";
+import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import {
   type Base,
   type History,
@@ -43,12 +38,9 @@ import {
 } from "@raftkv/server/backup-files";
 import { BackupDamagedError } from "@raftkv/storage/backup";
 import { decodeLogPiece } from "@raftkv/storage/log-piece";
-import { Failure } from "../clients/store_client.ts";
-import { type ProcedureRun, resultOrFailure } from "../operator/operator.ts";
 import type { AppliedState } from "../site/applied_states.ts";
 import type { Machine } from "../site/machine.ts";
-import { listTargets, nameOfTarget, type SiteListing } from "../site/targets.ts";
-import type { VirtualCluster } from "../site/virtual_cluster.ts";
+import { type CheckedSite, listTargets, nameOfTarget, type SiteListing } from "../site/targets.ts";
 import type { Prng } from "../world/prng.ts";
 import type { Process } from "../world/process.ts";
 
@@ -57,12 +49,6 @@ const AUDIT_INTERVAL_MS_MEAN = 4_000;
 
 /** The most by which a correct clock, and so the date of a backup or an entry, differs from the truth. */
 const DATE_ERROR_MS_MAX = 500;
-
-/** The time between two uploads of the log, and a second for the upload. */
-const UPLOAD_MS_MAX = 6_000;
-
-/** The time in which a leader finds that a target works again: a request that hangs, and a pause. */
-export const UPLOAD_RESUMES_MS_MAX = 65_000;
 
 /** What the last audit has found of one store in one target. */
 interface AuditedStore {
@@ -76,7 +62,7 @@ interface AuditedStore {
 export class TargetChecker {
   /** Whether a script has damaged a target on purpose, so that the audits wait. */
   isSuspended = false;
-  readonly #site: VirtualCluster;
+  readonly #site: CheckedSite;
   readonly #prng: Prng;
   /** The content of each object that the bucket has ever had. */
   readonly #contents = new Map<string, Uint8Array>();
@@ -85,7 +71,7 @@ export class TargetChecker {
   /** Returns the store id of each process that has run a node. */
   readonly #storeIds = new WeakMap<Process, () => string | null>();
 
-  constructor(site: VirtualCluster) {
+  constructor(site: CheckedSite) {
     this.#site = site;
     this.#prng = site.world.prngFor("audits");
     site.bucket.onStored = (name, bytes) => this.#onStored(name, bytes);
@@ -218,7 +204,13 @@ export class TargetChecker {
     if (!bytesEqual(this.#contents.getOrInsert(name, bytes), bytes)) {
       this.#site.world.fail("oneContent", `The object ${name} gets a second content`);
     }
-    if (name.startsWith("log/")) this.#checkPiece(name, bytes);
+    const [, upload, last] = /^(log\/.*)\.(\d+)\.end$/.exec(name) ?? [];
+    if (upload === undefined) return;
+    const parts = Array.from(
+      { length: Number(last) },
+      (_, at) => this.#contents.get(`${upload}.${at}`)!,
+    );
+    this.#checkPiece(name, concatBytes([...parts, bytes]));
   }
 
   #onRemoved(name: string, by: Process): void {
@@ -250,7 +242,7 @@ const SPACE_FAULTS = ["small-disk", "full-disk", "damaged-backup"];
 
 /** Checks that the state for a moment has every write that a node had applied by then. */
 export function checkStateOfMoment(
-  { world, states, store, wrongClocks, begun }: VirtualCluster,
+  { world, states, store, wrongClocks, begun }: CheckedSite,
   { state, momentMs, what, rule }: {
     readonly state: AppliedState;
     readonly momentMs: number;
@@ -273,59 +265,3 @@ export async function newestIndexIn(listing: SiteListing, storeId: string): Prom
   );
   return Math.max(0, ...ends);
 }
-
-/**
- * Checks that the leader reports its targets as current soon after the faults, and that they then get a
- * write within `UPLOAD_MS_MAX` (I104).
- */
-export async function checkLogFollows(job: ProcedureRun): Promise<void> {
-  const { site, site: { world, plan, bucket }, operator } = job;
-  if (!plan.hasBackups && !plan.hasBucket) return;
-  await job.until("a leader", () => site.leader !== undefined && !bucket.isDisturbed);
-  const [leader, term] = [site.leader!, site.store.term];
-  const hasStayed = () => site.leader === leader && site.store.term === term;
-  job.waitsFor = `the report of ${leader.name} that its targets are current`;
-  while (hasStayed() && !await reportsCurrentTargets(job, leader)) await job.pause(500, 1_000);
-  if (!hasStayed()) return;
-  const index = leader.run!.status!.lastIndex + 1;
-  await job.retry("a write", () => site.application.probe(operator.curl(leader), leader));
-  const lacking = await untilUploaded(site, { leader, index, limitMs: UPLOAD_MS_MAX });
-  if (lacking === null) world.hit("a target has a write within seconds");
-  else if (hasStayed()) world.fail("follows", `${lacking} lacks entry ${index}`);
-}
-
-async function reportsCurrentTargets(
-  { site: { plan }, operator }: ProcedureRun,
-  leader: Machine,
-): Promise<boolean> {
-  const status = await resultOrFailure(
-    operator.curl(leader).request<ClusterStatusAnswer>("GET", "/cluster/status"),
-  );
-  if (status instanceof Failure) return false;
-  const { backups, bucket } = status.nodes.find(({ id }) => id === leader.nodeId)?.host ?? {};
-  return [...plan.hasBackups ? [backups] : [], ...plan.hasBucket ? [bucket] : []].every((target) =>
-    target?.failure === undefined && (target?.behindMs ?? Infinity) < UPLOAD_MS_MAX
-  );
-}
-
-/** Waits until all targets of a leader have an entry. Returns one that lacks it at the limit, or null. */
-export async function untilUploaded(
-  site: VirtualCluster,
-  { leader, index, limitMs }: {
-    readonly leader: Machine;
-    readonly index: number;
-    readonly limitMs: number;
-  },
-): Promise<string | null> {
-  const { world } = site;
-  const storeId = leader.run?.node?.service.storeId ?? "";
-  for (const endMs = world.nowMs + limitMs;; await world.sleep(UPLOAD_POLL_MS)) {
-    let lacking: string | null = null;
-    for (const listing of await listTargets(site, [leader])) {
-      if (await newestIndexIn(listing, storeId) < index) lacking = nameOfTarget(listing);
-    }
-    if (lacking === null || world.nowMs >= endMs) return lacking;
-  }
-}
-
-const UPLOAD_POLL_MS = 250;

@@ -37,7 +37,7 @@ import { checkRevisionAndVotersAgree } from "../checks/agreement.ts";
 import { VirtualLoad } from "../clients/load.ts";
 import { runHealth } from "../operator/health.ts";
 import type { Operator, ProcedureRun } from "../operator/operator.ts";
-import { checkLogFollows, UPLOAD_RESUMES_MS_MAX } from "../checks/targets.ts";
+import { checkLogFollows, UPLOAD_RESUMES_MS_MAX } from "../operator/log_follows.ts";
 import { wipeAndRestart } from "../operator/repair.ts";
 import { BUCKET_FAULT_NAME, drawPlan, type Plan } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";

@@ -31,7 +31,7 @@ const FILE_DIRECTORY = "/srv/restore";
 const FAR_MOMENT_MS = Date.parse("2100-01-01T00:00:00Z");
 
 /** What the operator has noted before a store is lost. */
-export interface KnownStore {
+interface KnownStore {
   readonly storeId: string;
   /** A backup that the operator has saved. */
   readonly saved: Backup;

@@ -10,7 +10,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkRevisionAndVotersAgree } from "../checks/agreement.ts";
-import { checkLogFollows, UPLOAD_RESUMES_MS_MAX } from "../checks/targets.ts";
+import { checkLogFollows, UPLOAD_RESUMES_MS_MAX } from "../operator/log_follows.ts";
 import { FAULTS } from "../faults.ts";
 import { CORRUPT_DISK_PROCEDURE } from "../operator/damage.ts";
 import { downloadAndCheckBackup, MAINTENANCE_PROCEDURES } from "../operator/maintenance.ts";

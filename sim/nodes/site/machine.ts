@@ -45,7 +45,7 @@ import { readWholeLog } from "@raftkv/sim";
 import { CorruptLogError, readIdentity, SAVING_SNAPSHOT_NAME } from "@raftkv/storage";
 import { BackupRetentionChecker } from "../checks/backups.ts";
 import { BUCKET_FAULT_NAME, type Plan } from "../plan.ts";
-import { BUCKET_ERROR_MESSAGE, type VirtualBucket } from "../world/bucket.ts";
+import { BUCKET_ENV_VARIABLES, BUCKET_ERROR_MESSAGE, type VirtualBucket } from "../world/bucket.ts";
 import type { Prng } from "../world/prng.ts";
 import { Drive, type FileCopy, IO_ERROR_MESSAGE } from "../world/drive.ts";
 import { HardwareClock } from "../world/hardware_clock.ts";
@@ -55,7 +55,6 @@ import { virtualHost } from "../world/virtual_host.ts";
 import { stackOf, type World } from "../world/world.ts";
 import { type Exit, NodeRun, type NodeStartOptions } from "./node_run.ts";
 import { RequiredRevisionTracker } from "./past_state.ts";
-import { BUCKET_ENV_VARIABLES } from "./targets.ts";
 
 /** The settings of a node, by the names of their command-line flags. */
 export type Flags = Readonly<Record<string, string>>;

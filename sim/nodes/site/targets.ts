@@ -1,24 +1,33 @@
 // The backup targets of a run as the operator and the checks read them: at once, and without faults.
 
 import { concatBytes } from "@raftkv/core/bytes";
+import type { ReplicaLoopParts } from "@raftkv/server";
 import { type BackupTarget, listTarget, type TargetListing } from "@raftkv/server/backup-files";
 import { BACKUP_DIRECTORY } from "../checks/backups.ts";
-import type { VirtualBucket } from "../world/bucket.ts";
+import type { Plan } from "../plan.ts";
+import { BUCKET_URL, type VirtualBucket } from "../world/bucket.ts";
 import type { Drive } from "../world/drive.ts";
+import type { World } from "../world/world.ts";
+import type { Application } from "./application.ts";
+import type { AppliedStates } from "./applied_states.ts";
 import type { Machine } from "./machine.ts";
-import type { VirtualCluster } from "./virtual_cluster.ts";
+import type { Store } from "./store.ts";
 
-const BUCKET_URL = "s3://simulated/backups";
-
-/** The flag that gives a node the bucket. */
-export const BUCKET_FLAGS = { "backup-url": BUCKET_URL };
-
-/** The secrets that a node with the bucket needs. */
-export const BUCKET_ENV_VARIABLES = {
-  RAFTKV_BACKUP_KEY: "the-backup-key-of-a-simulated-cluster",
-  RAFTKV_BACKUP_ACCESS_KEY_ID: "simulated",
-  RAFTKV_BACKUP_SECRET_ACCESS_KEY: "the-secret-of-a-simulated-bucket",
-};
+/** The parts of a `VirtualCluster` that the checks of targets and restores use. */
+export interface CheckedSite {
+  readonly world: World;
+  readonly plan: Plan;
+  readonly bucket: VirtualBucket;
+  readonly application: Application;
+  readonly states: AppliedStates;
+  readonly machines: ReadonlySet<Machine>;
+  readonly members: ReadonlySet<Machine>;
+  readonly begun: ReadonlySet<string>;
+  readonly wrongClocks: ReadonlySet<Machine>;
+  readonly mayContentsDiffer: boolean;
+  readonly startListeners: ((machine: Machine, parts: ReplicaLoopParts) => void)[];
+  store: Store;
+}
 
 /** The files of the bucket, or of the directory of one machine. */
 export interface SiteListing extends TargetListing {
@@ -28,7 +37,7 @@ export interface SiteListing extends TargetListing {
 
 /** Lists the bucket and the directories of some machines, as far as the run has them. */
 export async function listTargets(
-  { plan, bucket }: VirtualCluster,
+  { plan, bucket }: CheckedSite,
   machines: Iterable<Machine>,
 ): Promise<SiteListing[]> {
   const targets = [

@@ -18,7 +18,7 @@ import { ObservedNode } from "../checks/observed_node.ts";
 import type { RestoreChecker } from "../checks/restores.ts";
 import { TargetChecker } from "../checks/targets.ts";
 import type { Plan } from "../plan.ts";
-import { VirtualBucket } from "../world/bucket.ts";
+import { BUCKET_FLAGS, VirtualBucket } from "../world/bucket.ts";
 import type { Prng } from "../world/prng.ts";
 import { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
@@ -28,7 +28,6 @@ import { AppliedStates } from "./applied_states.ts";
 import { DATA_DIRECTORY, type Flags, Machine } from "./machine.ts";
 import type { NodeRun } from "./node_run.ts";
 import { Store } from "./store.ts";
-import { BUCKET_FLAGS } from "./targets.ts";
 
 /** The value of `--quota-bytes` for every node, unless a procedure changes or removes that flag. */
 export const QUOTA_BYTES = 1_572_864;

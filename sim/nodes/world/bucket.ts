@@ -165,3 +165,16 @@ export class VirtualBucket {
     return promise;
   }
 }
+
+/** The place of the bucket. */
+export const BUCKET_URL = "s3://simulated/backups";
+
+/** The flag that gives a node the bucket. */
+export const BUCKET_FLAGS = { "backup-url": BUCKET_URL };
+
+/** The secrets that a node with the bucket needs. */
+export const BUCKET_ENV_VARIABLES = {
+  RAFTKV_BACKUP_KEY: "the-backup-key-of-a-simulated-cluster",
+  RAFTKV_BACKUP_ACCESS_KEY_ID: "simulated",
+  RAFTKV_BACKUP_SECRET_ACCESS_KEY: "the-secret-of-a-simulated-bucket",
+};

@@ -2,11 +2,8 @@
 
 import { assert, assertEquals } from "@std/assert";
 import type { ClusterStatusAnswer } from "@raftkv/core/api";
-import {
-  newestIndexIn,
-  untilUploaded,
-  UPLOAD_RESUMES_MS_MAX,
-} from "../../../sim/nodes/checks/targets.ts";
+import { newestIndexIn } from "../../../sim/nodes/checks/targets.ts";
+import { untilUploaded, UPLOAD_RESUMES_MS_MAX } from "../../../sim/nodes/operator/log_follows.ts";
 import type { Operator } from "../../../sim/nodes/operator/operator.ts";
 import type { Plan } from "../../../sim/nodes/plan.ts";
 import { listTargets } from "../../../sim/nodes/site/targets.ts";
