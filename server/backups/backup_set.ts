@@ -254,17 +254,17 @@ export class BackupSet {
     },
   ): Promise<string> {
     const { target, machine } = this.#options;
-    let path = scheduledPath(target.location, header, { storeId });
+    // A bucket cannot reserve a name. With the index in it, backups of one name have the same state.
+    const parts = { storeId, ...target.isRemote && { index: header.point.last.index } };
+    const chunks = this.#paced(loadedSlices(encodeBackup(header, slices), slices.view));
+    let path: string;
+    const verify = (written: AsyncIterable<Uint8Array>) =>
+      readBackup(this.#paced(written), { name: path, sink: machine.verifier() });
     // No name gets two contents. The header keeps the exact time.
-    for (let { takenAtMs } = header; await target.sizeBytesOf(path) !== null;) {
-      takenAtMs += 1_000;
-      path = scheduledPath(target.location, { ...header, takenAtMs }, { storeId });
+    for (let { takenAtMs } = header;; takenAtMs += 1_000) {
+      path = scheduledPath(target.location, { ...header, takenAtMs }, parts);
+      if (await target.sizeBytesOf(path) === null && await target.put(path, chunks, verify)) break;
     }
-    await target.put(
-      path,
-      this.#paced(loadedSlices(encodeBackup(header, slices), slices.view)),
-      (written) => readBackup(this.#paced(written), { name: path, sink: machine.verifier() }),
-    );
     const verifiedBytes = await this.sizeBytesOf({ path });
     this.#examined.set(path, {
       point: header.point,

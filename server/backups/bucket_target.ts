@@ -102,7 +102,7 @@ export class BucketTarget implements BackupTarget {
     }
   }
 
-  async put(...[path, chunks, verify = drain]: Parameters<BackupTarget["put"]>): Promise<void> {
+  async put(...[path, chunks, verify = drain]: Parameters<BackupTarget["put"]>): Promise<true> {
     const key = currentBackupKeys(this.#config)[0]!;
     const stem = `${this.#nameOf(path)}.${this.#host.randomBytes(8).toHex()}.${keyIdOf(key)}`;
     const held: Uint8Array[] = [];
@@ -134,6 +134,7 @@ export class BucketTarget implements BackupTarget {
       await Promise.allSettled(sending);
     }
     await send(".end");
+    return true;
   }
 
   async remove(path: string): Promise<void> {

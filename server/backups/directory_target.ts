@@ -1,6 +1,7 @@
 // A directory as a target. Its backups are plain files, which only their owner can read.
 
-import { dirname, join } from "node:path";
+import { createHash } from "node:crypto";
+import { basename, dirname, join } from "node:path";
 import { concatBytes } from "@raftkv/core/bytes";
 import { BYTES_BETWEEN_SYNCS } from "@raftkv/storage";
 import type { Disk, FileWriter, Host } from "../host/host.ts";
@@ -31,11 +32,21 @@ export class DirectoryTarget implements BackupTarget {
     return readChunks(this.#host.disk, path);
   }
 
-  async put(...[path, chunks, verify = () => {}]: Parameters<BackupTarget["put"]>): Promise<void> {
+  async put(
+    ...[path, chunks, verify = () => {}]: Parameters<BackupTarget["put"]>
+  ): Promise<boolean> {
     const { disk, randomBytes } = this.#host;
     if (path.endsWith(".log")) await disk.makeDirectory(dirname(path));
-    const draft = join(dirname(path), `raftkv-${randomBytes(18).toHex()}.partial`);
+    // Two members may choose one name for different states. Whoever creates its draft owns it.
+    const isBackup = path.endsWith(".backup");
+    const id = isBackup ? createHash("sha256").update(basename(path)).digest() : randomBytes(18);
+    const draft = join(dirname(path), `raftkv-${id.toHex().slice(0, 36)}.partial`);
+    if (isBackup && !await disk.createIfMissing(draft)) return false;
+    if (isBackup && await disk.stat(path) !== null) {
+      return await disk.remove(draft).then(() => false);
+    }
     await writeBackup(chunks, { disk, path, draft, verify });
+    return true;
   }
 
   remove(path: string): Promise<void> {

@@ -65,14 +65,15 @@ export function backupNamesWithLostMarker(names: readonly string[]): Set<string>
 /**
  * Returns the path of a scheduled backup: `raftkv-20270104T090000Z-REVISION-CLUSTER-STORE.backup`. In the
  * backups of a store without an id, which older releases wrote, the name ends after that of the cluster.
+ * In a bucket, it ends with the index of the last entry.
  */
 export function scheduledPath(
   directory: string,
   { takenAtMs, revision, identity }: BackupHeader,
-  { storeId }: { readonly storeId: string },
+  { storeId, index }: { readonly storeId: string; readonly index?: number },
 ): string {
   const time = new Date(takenAtMs).toISOString().replace(/[-:]|\.\d{3}/g, "");
-  const ids = `${identity.clusterId}-${storeId}`;
+  const ids = `${identity.clusterId}-${storeId}${index === undefined ? "" : `-${index}`}`;
   return pathIn(directory, `raftkv-${time}-${revision}-${ids}.backup`);
 }
 
@@ -114,4 +115,4 @@ function byRevision(a: ScheduledBackup, b: ScheduledBackup): number {
 }
 
 const SCHEDULED_NAME_PATTERN =
-  /^raftkv-(\d{8}T\d{6}Z)-(\d{1,16})-([\da-f]{1,64})(?:-([\da-f]{16}))?\.backup$/;
+  /^raftkv-(\d{8}T\d{6}Z)-(\d{1,16})-([\da-f]{1,64})(?:-([\da-f]{16})(?:-\d+)?)?\.backup$/;

@@ -25,7 +25,7 @@ export interface RestorableMachine {
 }
 
 /** The member of a new cluster that gets an old state. */
-export interface NewStore {
+interface NewStore {
   /** The new cluster, and the member. */
   readonly identity: NodeIdentity;
   /** All members of the new cluster. */

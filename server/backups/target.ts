@@ -40,12 +40,14 @@ export interface BackupTarget {
   /**
    * Stores a file durably. It appears only once `verify` has accepted its content. The first chunk can
    * be read without the cost of the others.
+   *
+   * @returns False if another writer has the name of this backup. No chunk has been read then.
    */
   put(
     path: string,
     chunks: Chunks,
     verify?: (chunks: AsyncIterable<Uint8Array>) => unknown,
-  ): Promise<void>;
+  ): Promise<boolean>;
   /** Removes a file, if there is one. */
   remove(path: string): Promise<void>;
   /** Returns the size of a file; null if there is none. */

@@ -66,6 +66,8 @@ export interface Disk {
   openReader(path: string): Promise<FileReader | null>;
   /** Opens a file at its end, and creates it if there is none. `replace` empties it first. */
   openWriter(path: string, mode: "append" | "replace"): Promise<FileWriter>;
+  /** Creates an empty file, and returns true, unless there is one. Of two callers, only one succeeds. */
+  createIfMissing(path: string): Promise<boolean>;
   /**
    * Creates a file on the volume of a directory, with `readerCount` handles for reading. It has no name,
    * and so ends with the process.

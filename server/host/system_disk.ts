@@ -17,6 +17,11 @@ export const systemDisk: Disk = {
     ),
   openReader: (path) => Deno.open(path).catch(nullIfMissing),
   openWriter,
+  createIfMissing: (path) =>
+    Deno.writeFile(path, new Uint8Array(), { createNew: true, mode: FILE_MODE }).then(
+      () => true,
+      (error) => error instanceof Deno.errors.AlreadyExists ? false : Promise.reject(error),
+    ),
   openUnnamed,
   readTail,
   rename: (from, to) => Deno.rename(from, to),

@@ -226,6 +226,12 @@ class MountedDisk implements Disk {
     };
   }
 
+  async createIfMissing(path: string): Promise<boolean> {
+    if (await this.stat(path) !== null) return false;
+    (await this.openWriter(path, "replace"))[Symbol.dispose]();
+    return true;
+  }
+
   async openUnnamed(directory: string, readerCount: number): Promise<UnnamedFile> {
     const { wait, observer, scratchFault } = this.#mount;
     const folder = await this.#directory(directory);

@@ -9,7 +9,7 @@ import { readBackup } from "@raftkv/storage/backup";
 import { NodeBackups } from "../../../server/backups/node_backups.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
-import { BackupSite, HOUR_MS, MINUTE_MS } from "./backup_site.ts";
+import { BackupSite, FIRST, HOUR_MS, MINUTE_MS, Store } from "./backup_site.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test("a node writes one restorable backup per interval and keeps only the most recent ones", async () => {
@@ -178,3 +178,21 @@ Deno.test(
     assertMatch(await second.metrics(), /^raftkv_backup_failing 1$/m);
   },
 );
+
+Deno.test("two members that save different states of one revision at once keep both files", async () => {
+  using site = new BackupSite();
+  const first = site.start();
+  site.store = new Store(FIRST);
+  site.store.index = 2;
+  const second = site.start();
+  const bothWrite = Promise.withResolvers<void>();
+  const { openWriter } = site.disk;
+  let writers = 0;
+  site.disk.openWriter = async (path, mode) => {
+    if (++writers === 2) bothWrite.resolve();
+    await bothWrite.promise;
+    return await openWriter(path, mode);
+  };
+  await Promise.all([first.maybeSave(), second.maybeSave()]);
+  assertEquals(await site.revisions(), [1, 1]);
+});
