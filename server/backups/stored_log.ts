@@ -118,6 +118,9 @@ export class StoredLog {
 
   /** Deletes from the newest on, so that the rest still follows its backup if this stops early. */
   async #remove(pieces: readonly LogPiece[]): Promise<void> {
+    if (pieces.length === 0) return;
+    // A power cut must not undo the change of the backups that has made these pieces needless.
+    await this.#target.sync();
     const removed = new Set<LogPiece>();
     try {
       for (const piece of pieces.toReversed()) {
