@@ -151,6 +151,11 @@ export class BackupRetentionChecker {
     return this.#damaged.values().some((name) => text.includes(name));
   }
 
+  /** Whether the run has corrupted a backup of at least this revision, which may be gone by now. */
+  hasCorruptedFrom(revision: number): boolean {
+    return this.#damaged.values().some((name) => revisionOf(name) >= revision);
+  }
+
   /** Checks that each store that had a backup on this machine still has an intact one. */
   check(): void {
     const [lost] = this.#saved.difference(new Set(this.good.map((name) => this.#stores.get(name))));

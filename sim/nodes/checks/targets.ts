@@ -19,7 +19,7 @@
 // 3. The moments between the two are lost, which breaks I103.
 //
 // Exceptions:
-// - A replay may fail at a backup that the run has corrupted.
+// - A replay may fail at a backup that the run has corrupted, or at the log that followed it.
 // - A directory may lose its log and its older backups once a fault has made a disk small or full.
 // - Nothing is replayed once the members may have different contents.
 // - A moment is compared with the true dates only while no clock has been wrong, and while the store has
@@ -181,9 +181,12 @@ export class TargetChecker {
         onProgress() {},
       });
     } catch (error) {
-      if (error instanceof BackupDamagedError && listing.machine?.backups.isCorrupted(error.file)) {
-        return;
-      }
+      const { backups } = listing.machine ?? {};
+      const isExplained = error instanceof BackupDamagedError &&
+        (error.reason.includes("is missing")
+          ? backups?.hasCorruptedFrom(spansOf(history).at(-1)?.revision ?? 0)
+          : backups?.isCorrupted(error.file));
+      if (isExplained) return;
       return world.fail("replay", `${what} fails: ${error}`);
     }
     const { machine, last, entries } = replayed;

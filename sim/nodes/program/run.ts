@@ -143,6 +143,10 @@ class Run {
   /** Waits until the members use the newest version that all of them support. */
   async #awaitVersion(job: ProcedureRun): Promise<void> {
     const { members, world } = this.#site;
+    await job.until(
+      "all members",
+      () => members.values().every((each) => this.#program.processOf(each)),
+    );
     const processes = [...members].map((member) => this.#program.processOf(member)!);
     const version = Math.min(...processes.map(({ release }) => release));
     await job.until(`version ${version}`, () => {
