@@ -95,6 +95,11 @@ export class LogFollower {
     return isCurrent ? 0 : Math.round(host.clock.nowMs() - this.#currentAtMs);
   }
 
+  /** Whether an upload is in progress, and the target is not known to have all writes. */
+  get isUploading(): boolean {
+    return this.#running !== null && this.#end?.revision !== this.#source.machine.revision;
+  }
+
   /** The newest state that the node knows to be in the target. */
   get end(): StoredPoint | null {
     return this.#end;

@@ -58,8 +58,9 @@ export class NodeBackups {
   }
 
   /** Uploads the rest of the log of a node that stops cleanly, if that takes only a short time. */
-  flush(): Promise<void> {
-    return this.#within(FLUSH_WAIT_MS_MAX, ({ follower }) => follower.flush());
+  async flush(): Promise<void> {
+    await this.#within(FLUSH_WAIT_MS_MAX, ({ follower }) => follower.flush());
+    for (const schedule of this.#schedules.values()) schedule.reportUnfinishedUpload();
   }
 
   /** Ends the schedules, and aborts what is in progress. */

@@ -1,15 +1,16 @@
 // Loads a backup and replays the log after it. `apply` depends on the entries alone, so the result is a
 // state that the store once had. Each index and each state hash on the way is checked.
 
+import { createHash } from "node:crypto";
 import { concatBytes } from "@raftkv/core/bytes";
 import { KvStateMachine } from "@raftkv/core/kv";
 import type { Entry, LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
 import { BackupDamagedError, readBackup } from "@raftkv/storage/backup";
 import { decodeLogPiece } from "@raftkv/storage/log-piece";
-import { spansOf } from "./catalog.ts";
+import { type History, spansOf } from "./catalog.ts";
 import { chainFrom, type LogPiece } from "./log_chain.ts";
-import { planRestore, type RestorePlan } from "./restore_plan.ts";
+import { planRestore, type RestorePlan, tipOf } from "./restore_plan.ts";
 import type { BackupTarget } from "./target.ts";
 
 /** The pieces that are fetched ahead of the replay: at most so many, and about so many bytes. */
@@ -50,33 +51,63 @@ interface ReplayedState<Machine> {
 /**
  * Restores the state of a plan, without the tokens that its history has revoked since.
  *
+ * @param options `tokens`: the `readTokens` of a later state than the plan's target has.
  * @throws {BackupDamagedError} if a file is corrupt, or the replay gives another state than the store had
  */
 export async function restoreState<Machine extends ReplayMachine>(
   plan: RestorePlan,
-  options: ReplayOptions<Machine>,
+  options: ReplayOptions<Machine> & { readonly tokens?: readonly string[] | null | undefined },
 ): Promise<ReplayedState<Machine>> {
-  const state = await replay(plan, options);
-  const { machine } = state;
-  const isPast = plan.momentMs < (spansOf(plan.history).at(-1)?.toMs ?? 0);
-  if (!isPast || !(machine instanceof KvStateMachine) || machine.auth.tokens().length === 0) {
-    return state;
+  let [state, { tokens }] = [await replay(plan, options), options];
+  if (tokensOf(state.machine).length === 0) return state;
+  const latest = spansOf(plan.history).at(-1)!;
+  let knowsAll = Boolean(tokens) || latest.revision >= tipOf(plan.history)!.revision;
+  if (!tokens && plan.momentMs < latest.toMs) {
+    // Two states may not fit into memory, so the chosen one is replayed a second time.
+    state.machine[Symbol.dispose]?.();
+    tokens = await readTokens(plan.history, { ...options, momentMs: latest.toMs });
+    knowsAll &&= tokens !== null;
+    state = await replay(plan, options);
   }
-  // Two states may not fit into memory, so the chosen one is replayed a second time.
-  machine[Symbol.dispose]();
-  const latest = planRestore(plan.history, spansOf(plan.history).at(-1)!.toMs);
-  const valid = await replay(latest, options).then(({ machine }) => {
-    using store = machine as ReplayMachine as KvStateMachine;
-    return new Set(store.auth.tokens().map(({ hash }) => hash));
-  }, (error) => error instanceof BackupDamagedError ? error : Promise.reject(error));
-  const again = await replay(plan, options);
-  if (valid instanceof BackupDamagedError) {
-    const warning = `tokens that were revoked since may be valid again: ${valid.message}`;
-    return { ...again, warnings: [...again.warnings, warning] };
+  const [store, valid] = [
+    state.machine as ReplayMachine as KvStateMachine,
+    tokens && new Set(tokens),
+  ];
+  for (const { name, digest } of tokensOf(store)) {
+    if (valid?.has(digest) === false) store.revokeToken(name);
   }
-  const store = again.machine as ReplayMachine as KvStateMachine;
-  for (const { name, hash } of store.auth.tokens()) if (!valid.has(hash)) store.revokeToken(name);
-  return again;
+  return knowsAll ? state : { ...state, warnings: [...state.warnings, REVOCATIONS_WARNING] };
+}
+
+/** The warning of a restore that could not read the latest state of the store. */
+export const REVOCATIONS_WARNING =
+  "tokens that were revoked since may be valid again: check raftkv token list";
+
+/**
+ * Returns short digests of the tokens that are valid at a moment, or in the latest state; null if
+ * damage hides that state. A digest does not help to guess its token.
+ */
+export async function readTokens(
+  history: History,
+  options: ReplayOptions<ReplayMachine> & { readonly momentMs: number | null },
+): Promise<string[] | null> {
+  try {
+    const { machine } = await replay(planRestore(history, options.momentMs), options);
+    const digests = tokensOf(machine).map(({ digest }) => digest);
+    machine[Symbol.dispose]?.();
+    return digests;
+  } catch (error) {
+    if (error instanceof BackupDamagedError) return null;
+    throw error;
+  }
+}
+
+function tokensOf(machine: ReplayMachine): { name: string; digest: string }[] {
+  const tokens = machine instanceof KvStateMachine ? machine.auth.tokens() : [];
+  return tokens.map(({ name, hash }) => ({
+    name,
+    digest: createHash("sha256").update(hash).digest("base64url").slice(0, 8),
+  }));
 }
 
 /** Replays a plan. If its backup is corrupt, an older one serves whose log reaches the same state. */

@@ -163,6 +163,12 @@ export class ScheduledBackups {
     });
   }
 
+  /** Reports that the node stops before the target has its last writes, if that is so. */
+  reportUnfinishedUpload(): void {
+    const error = "The node has stopped before its last writes were uploaded";
+    if (this.follower.isUploading) this.#record("log", { error });
+  }
+
   async #check(): Promise<boolean> {
     const { target, machine, replica, host: { clock } } = this.#options;
     // A backup without the id of its store could never be attributed to that store.

@@ -14,6 +14,13 @@ import { toTransportTimers } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import type { ProcessProbeResult } from "../service/services.ts";
 
+/** The lack of a usable response. */
+interface Silence {
+  readonly reason: string;
+  /** Whether a missing permission or a TLS failure kept the request from a node that may well run. */
+  readonly isBarred?: boolean;
+}
+
 /** The result of a request; `from` is the id of the node that responded, if it sent one. */
 export type MembersResult =
   | {
@@ -30,11 +37,9 @@ export type MembersResult =
     /** The random id of the responding process, if that is itself waiting to join. */
     readonly run?: string;
   }
-  /**
-   * `silent`: no usable response. `empty`: the node has no data directory yet, and is asking the
-   * other members before it creates one.
-   */
-  | { readonly kind: "silent" | "empty"; readonly reason: string }
+  | { readonly kind: "silent" } & Silence
+  /** The node has no data directory yet, and is asking the other members before it creates one. */
+  | { readonly kind: "empty"; readonly reason: string }
   /** The responding node waits to restore a backup, and describes itself in `offer`. */
   | { readonly kind: "restoring"; readonly offer: unknown; readonly reason: string }
   /** The responding node cannot start, and its directory has the data of the cluster `clusterId`. */
@@ -85,7 +90,7 @@ export async function sendMembersRequest(
 ): Promise<MembersResult> {
   const authorization = `Bearer ${deriveMemberToken(request.credentials?.secrets[0])}`;
   const response = await fetchMembersEndpoint(url, request, { authorization });
-  if ("reason" in response) return { kind: "silent", reason: response.reason };
+  if ("reason" in response) return { kind: "silent", ...response };
   const { headers, text } = response;
   if (headers.has(STARTING_NODE_HEADERS.empty)) {
     return { kind: "empty", reason: "The node at this URL has no data directory yet" };
@@ -117,7 +122,9 @@ export async function askProcessId(
   request: MembersRequestOptions,
 ): Promise<ProcessProbeResult> {
   const response = await fetchMembersEndpoint(url, { ...request, isStale: true }, {});
-  return "reason" in response ? response : { run: response.headers.get(STARTING_NODE_HEADERS.run) };
+  return "reason" in response
+    ? { reason: response.reason }
+    : { run: response.headers.get(STARTING_NODE_HEADERS.run) };
 }
 
 /** Whether the node at `url` is seen to list the current members to a caller without a token. */
@@ -134,7 +141,7 @@ async function fetchMembersEndpoint(
   memberUrl: string,
   request: MembersRequestOptions,
   headers: Readonly<Record<string, string>>,
-): Promise<{ readonly headers: Headers; readonly text: string } | { readonly reason: string }> {
+): Promise<{ readonly headers: Headers; readonly text: string } | Silence> {
   const { host, timeoutMs, credentials, signal, isStale = false, body } = request;
   const url = credentials?.secured(memberUrl) ?? memberUrl;
   const init = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
@@ -166,9 +173,10 @@ async function fetchMembersEndpoint(
     // The cause says what is wrong with a connection or a certificate.
     const cause = error instanceof Error ? error.cause ?? error : error;
     const text = errorMessageOf(cause);
-    const reason = explainTlsFailure(text, "--tls-ca") ??
-      text.replace(/^.*client error \(\w+\): /s, "");
-    return { reason };
+    const isDenied = cause instanceof Error && cause.name === "NotCapable";
+    const barrier = isDenied ? text : explainTlsFailure(text, "--tls-ca");
+    if (barrier !== null) return { reason: barrier, isBarred: true };
+    return { reason: text.replace(/^.*client error \(\w+\): /s, "") };
   }
 }
 

@@ -15,9 +15,9 @@ import type { UnchangedStore } from "../read_log.ts";
 import type { Directory } from "../vfs/vfs.ts";
 import { segmentFilesIn } from "../wal/segment_files.ts";
 
-/** The files of a store besides its log and its incarnation. The audit log and foreign files stay. */
-const STORE_FILE_PATTERN =
-  /^(?:snapshot-\d+\.bin(?:\.damaged)?|joining|had-peers|fenced|reserve\.new)$/;
+const SNAPSHOT_FILE_PATTERN = /^snapshot-\d+\.bin(?:\.damaged)?$/;
+/** The other files of a store besides its log and its incarnation. The audit log and foreign files stay. */
+const MARKER_FILE_PATTERN = /^(?:joining|had-peers|fenced|reserve\.new)$/;
 
 /**
  * Reads the log of a directory without changing any file.
@@ -44,13 +44,26 @@ export async function peekAtLog<Result>(
   return result.value;
 }
 
+/**
+ * Whether the log of a directory has ever begun after a snapshot.
+ *
+ * @throws as `openStore` does, if it has no snapshot now
+ */
+export async function hasHadSnapshot(
+  directory: Directory,
+  identity: NodeIdentity,
+): Promise<boolean> {
+  return (await directory.list()).some((name) => SNAPSHOT_FILE_PATTERN.test(name)) ||
+    await peekAtLog(directory, identity, async ({ recovered }) => recovered.base.index > 0);
+}
+
 /** Appends a suffix to the names of a store's files, and returns whether there were any. */
 export async function moveStoreAside(directory: Directory, suffix: string): Promise<boolean> {
   const names = await directory.list();
   // Without its newest segment, a log is refused as lost. So is an incarnation without a log.
   const moved = [
     ...segmentFilesIn(names).map(({ name }) => name).reverse(),
-    ...names.filter((name) => STORE_FILE_PATTERN.test(name)),
+    ...names.filter((name) => SNAPSHOT_FILE_PATTERN.test(name) || MARKER_FILE_PATTERN.test(name)),
     ...names.filter((name) => name === INCARNATION_FILE_NAME),
   ];
   for (const name of moved) {

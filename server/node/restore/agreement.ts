@@ -49,6 +49,8 @@ export const OFFER_SCHEMA = z.object({
   }).nullable(),
   /** The cluster in its data directory, and the index up to which that may have writes. */
   survivor: z.object({ clusterId: z.string(), index: z.int() }).nullable(),
+  /** The `readTokens` of its latest state, once another member needs them. */
+  tokens: z.array(z.string()).nullable().optional(),
   isClaiming: z.boolean(),
 });
 
@@ -58,6 +60,7 @@ export type Offer = z.infer<typeof OFFER_SCHEMA>;
 /** The next step of a member: `fail` with the error that it has, or `refuse` with a reason. */
 type RestoreStep =
   | { readonly kind: "restore" }
+  | { readonly kind: "offer_tokens" }
   | { readonly kind: "fail" }
   | { readonly kind: "wait"; readonly reason: string }
   | { readonly kind: "refuse"; readonly reason: string };
@@ -113,10 +116,22 @@ export function decideRestore(
       "STORE@2100-01-01T00:00:00Z";
     return { kind: "refuse", reason };
   }
+  // The member that has the moment may lack the later revocations.
+  const [newestUrl, newest] = newestOf(offers);
+  if (newest.index > best.index && newest.tokens === undefined) {
+    return newestUrl === url
+      ? { kind: "offer_tokens" }
+      : wait(`${newestUrl} reads the latest tokens`);
+  }
   const [claimingUrl] = all.find(([at, { isClaiming }]) => at !== url && isClaiming) ?? [];
   return (claimingUrl ?? bestUrl) === url
     ? { kind: "restore" }
     : wait(`${claimingUrl ?? bestUrl} restores`);
+}
+
+/** Returns the URL and the offer of the first member whose backups go furthest. */
+export function newestOf(offers: ReadonlyMap<string, Offer>): [string, Offer] {
+  return [...offers].reduce((newest, each) => each[1].index > newest[1].index ? each : newest);
 }
 
 /** The remedy for a member that the restore waits for in vain. */

@@ -36,6 +36,7 @@ const OFFERED_TERMS_MAX = 32;
 
 /** The best backups that a member has: its plan, or else the error that says why it has none. */
 export interface Candidate extends Pick<Offer, "fit" | "index" | "isSound" | "source"> {
+  readonly history?: History;
   readonly plan?: RestorePlan;
   readonly error?: unknown;
   /** The members that the backups know. */
@@ -146,8 +147,8 @@ function checkNotRestoredBefore(
     : [successor, `To restore that one, set --restore to ${successor}`];
   const again = source.isFile ? "rename the file" : "name a moment that was not restored before";
   throw new RestoreChoiceError(
-    `"${source.name}" was restored before, as the store ${which}, which may have later writes. ${remedy}. ` +
-      `To go back to the old data, ${again}`,
+    `"${source.name}" was restored before, as the store ${which}, which may have later writes (see raftkv snapshot list). ` +
+      `${remedy}. To go back to the old data, ${again}`,
   );
 }
 
@@ -163,6 +164,7 @@ async function candidateOf(history: History, { momentMs }: RestoreSource): Promi
   const terms = newest?.history &&
     { history: { ...newest.history, terms: newest.history.terms.slice(-OFFERED_TERMS_MAX) } };
   const known = {
+    history,
     source: newest === undefined ? null : { clusterId, last: newest.last, ...terms },
     members: newest?.configuration.members ?? [],
   };
@@ -172,7 +174,9 @@ async function candidateOf(history: History, { momentMs }: RestoreSource): Promi
     const plan = planRestore(history, momentMs);
     return { ...known, fit: reaches ? "exact" : "older", index: tip.index, isSound: true, plan };
   } catch (error) {
-    const fit = !(error instanceof RestoreChoiceError) ? "blocked" : reaches ? "gap" : "older";
+    // Another member may have the same state without a gap. One that cannot be read may be any state.
+    const isUnread = history.unreadable.some((unread) => unread.error === error);
+    const fit = isUnread ? "blocked" : reaches ? "gap" : "older";
     return { ...known, fit, index: tip.index, isSound: false, error };
   }
 }

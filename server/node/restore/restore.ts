@@ -8,14 +8,15 @@ import type { NodeId } from "@raftkv/core/raft";
 import {
   type Directory,
   lockDataDirectory,
+  type NodeIdentity,
   openStore,
   readIdentity,
   writeJoining,
 } from "@raftkv/storage";
 import { writeNewStore } from "@raftkv/storage/create";
-import { moveStoreAside } from "@raftkv/storage/replace";
+import { hasHadSnapshot, moveStoreAside } from "@raftkv/storage/replace";
 import { beginNewStore, markIn, restoreMarkOf } from "../../backups/new_store.ts";
-import { restoreState } from "../../backups/replay.ts";
+import { readTokens, restoreState, REVOCATIONS_WARNING } from "../../backups/replay.ts";
 import { RestoreChoiceError } from "../../backups/restore_plan.ts";
 import { NODE_ID_DEFAULT } from "../../config/config.ts";
 import { ConfigError } from "../../config/config_sources.ts";
@@ -25,7 +26,7 @@ import { STARTING_NODE_HEADERS } from "../../membership/members_client.ts";
 import { requireSecretForRestoredTokens } from "../access_checks.ts";
 import type { ReplicatedMachine } from "../replicated_machine.ts";
 import { ownUrlOf, progressReporter, type StartContext } from "../start_mode.ts";
-import { decideRestore, type Offer } from "./agreement.ts";
+import { decideRestore, newestOf, type Offer } from "./agreement.ts";
 import {
   type Candidate,
   findCandidate,
@@ -42,7 +43,7 @@ const WAIT_REPORT_DELAY_MS = 3_000;
 type Machine = Pick<ReplicatedMachine<unknown>, "isQuiet" | "createScratch">;
 
 /**
- * Restores, or waits for the member that does, unless the directory comes from the same restore. It
+ * Restores, or waits for the member that does, unless the directory has the state of that restore. It
  * leaves the directory empty if the node has to rejoin a restored cluster that has met it before.
  *
  * @throws {ConfigError} if the restore is refused
@@ -53,12 +54,17 @@ export async function restoreIfAsked(start: StartContext, machine: Machine): Pro
   if (source === undefined || path === null) return;
   const lock = await lockDataDirectory(path, vfs);
   try {
-    const owner = await readIdentity(path, { vfs }).catch(nullIfDamaged);
-    if (owner !== null && markIn(owner.clusterId) === restoreMarkOf(source)) return;
+    const identity = await readIdentity(path, { vfs }).catch(nullIfDamaged);
     const directory = await vfs.createDirectory(path);
+    const joined = identity && markIn(identity.clusterId) === restoreMarkOf(source)
+      ? identity
+      : null;
+    // A member that never got the state takes part again, since the one that had it may be lost.
+    if (joined && await hasHadSnapshot(directory, joined).catch(nullIfDamaged) !== false) return;
+    const owner = joined ? null : identity;
     const survivor = owner && await readSurvivor(directory, { owner, isQuiet: machine.isQuiet });
     const candidate = await findCandidate(start, { source, owner });
-    await new Restore(start, { machine, source, directory, candidate, survivor }).run();
+    await new Restore(start, { machine, source, directory, candidate, survivor, joined }).run();
   } catch (error) {
     throw error instanceof RestoreChoiceError ? new ConfigError("--restore", error.message) : error;
   } finally {
@@ -73,6 +79,8 @@ interface RestoreParts {
   readonly directory: Directory;
   readonly candidate: Candidate;
   readonly survivor: Survivor | null;
+  /** The directory's place in a cluster of the same restore, if it has one. */
+  readonly joined: NodeIdentity | null;
 }
 
 /** Thrown to give up a restore whose conditions have changed while it was being prepared. */
@@ -174,6 +182,10 @@ class Restore {
     const isExplicit = source.isFile || source.momentMs !== null;
     const step = decideRestore(found.offers, { url: this.#url, isExplicit });
     if (step.kind === "restore") return found;
+    if (step.kind === "offer_tokens") {
+      this.#offer.tokens = await this.#readLatestTokens();
+      return await this.#look();
+    }
     if (step.kind === "wait") return { kind: "wait", reason: step.reason };
     // The others get the time to see the same offers, so that all stop with the reason.
     const { host: { clock }, signal } = this.#start;
@@ -181,18 +193,34 @@ class Restore {
     throw step.kind === "refuse" ? new RestoreChoiceError(step.reason) : candidate.error;
   }
 
-  /** Restores the state, and returns whether that has replaced the old store. */
-  async #restore(offers: ReadonlyMap<string, Offer>): Promise<boolean> {
-    const { host, signal, onEvent } = this.#start;
-    const { machine: { createScratch }, candidate: { plan }, directory, source } = this.#parts;
+  get #replayOptions() {
+    const { host, signal, config } = this.#start;
     const report = progressReporter(this.#start);
-    const { machine, last, timeMs, warnings } = await restoreState(plan!, {
-      createMachine: () => createScratch(this.#start.config),
-      async onProgress(progress) {
+    return {
+      createMachine: () => this.#parts.machine.createScratch(config),
+      async onProgress(progress: Parameters<typeof report>[0]) {
         report(progress);
         await host.scheduler.pause();
         signal.throwIfAborted();
       },
+    };
+  }
+
+  async #readLatestTokens(): Promise<string[] | null> {
+    const options = { ...this.#replayOptions, momentMs: null };
+    // A program's own machine has no tokens.
+    if (!(options.createMachine() instanceof KvStateMachine)) return null;
+    return await readTokens(this.#parts.candidate.history!, options);
+  }
+
+  /** Restores the state, and returns whether that has replaced the old store. */
+  async #restore(offers: ReadonlyMap<string, Offer>): Promise<boolean> {
+    const { host, onEvent } = this.#start;
+    const { candidate: { plan }, directory, source } = this.#parts;
+    const [, newest] = newestOf(offers);
+    const { machine, last, timeMs, warnings } = await restoreState(plan!, {
+      ...this.#replayOptions,
+      tokens: newest.tokens,
     });
     using _ = { [Symbol.dispose]: () => machine[Symbol.dispose]?.() };
     const { revision } = machine;
@@ -224,21 +252,20 @@ class Restore {
       if (!(error instanceof Superseded)) throw error;
       return this.#offer.isClaiming = false;
     }
-    // Only the backups that this member has read tell it which tokens were revoked.
+    // No backup has the revocations that came after a file, or that only a data directory has.
+    const readIndex = newest.tokens ? newest.index : this.#offer.index;
     const mayLackRevocations = source.isFile ||
       offers.values().some(({ index, survivor }) =>
-        Math.max(index, survivor?.index ?? 0) > this.#offer.index
+        Math.max(index, survivor?.index ?? 0) > readIndex
       );
-    const all = [
+    const all = new Set([
       ...warnings,
       ...plan!.base.header.isStale
         ? ["the backup was saved without a majority, and may lack writes"]
         : [],
-      ...mayLackRevocations && auth?.tokens().length
-        ? ["tokens that were revoked since may be valid again: check raftkv token list"]
-        : [],
-    ];
-    onEvent({ kind: "restored", revision, timeMs, keptAs, warnings: all });
+      ...mayLackRevocations && auth?.tokens().length ? [REVOCATIONS_WARNING] : [],
+    ]);
+    onEvent({ kind: "restored", revision, timeMs, keptAs, warnings: [...all] });
     return true;
   }
 
@@ -256,7 +283,8 @@ class Restore {
   /** Takes the node's place in the restored cluster, if that has not met it yet. */
   async #join({ clusterId, nodeId }: RestoredCluster): Promise<void> {
     const { disk: { vfs }, randomBytes } = this.#start.host;
-    const { path } = this.#parts.directory;
+    const { directory: { path }, joined } = this.#parts;
+    if (clusterId === joined?.clusterId) return;
     await this.#moveAside();
     if (nodeId === null) return;
     await writeJoining(path, this.#offer.list.filter((url) => url !== this.#url), { vfs });

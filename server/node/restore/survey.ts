@@ -118,6 +118,9 @@ function explainRival(
   result: MembersResult | undefined,
   { formerClusterIds }: Asker,
 ): string | null {
+  if (result?.kind === "silent" && result.isBarred) {
+    return `may still serve the old store, and cannot be asked: ${result.reason}`;
+  }
   // A running node that refuses this one may be of the old store.
   const mayServe = result?.kind === "responded"
     ? formerClusterIds.includes(result.list.clusterId)

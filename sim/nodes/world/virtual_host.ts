@@ -16,7 +16,7 @@ import { VirtualWebSocket } from "./web_socket.ts";
 interface Hardware {
   readonly network: Network;
   readonly drive: Drive;
-  readonly bucket: VirtualBucket;
+  readonly bucket: Pick<VirtualBucket, "mount">;
   readonly prng: Prng;
   readonly clock: Clock;
   /** The memory of the machine; 1 GiB if not given. */

@@ -186,7 +186,10 @@ Deno.test("two members that save different states of one revision at once keep b
   site.store.index = 2;
   const second = site.start();
   const bothWrite = Promise.withResolvers<void>();
-  const { openWriter } = site.disk;
+  const { openWriter, stat } = site.disk;
+  // The clock is years ahead of the files, whose drafts would count as abandoned.
+  site.disk.stat = (path) =>
+    stat(path).then((file) => file && { ...file, modifiedMs: site.clock.dateMs() });
   let writers = 0;
   site.disk.openWriter = async (path, mode) => {
     if (++writers === 2) bothWrite.resolve();

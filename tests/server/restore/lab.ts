@@ -83,13 +83,13 @@ export class Box {
   newHost(process = new Process(this.#lab.world, this.#address)): Host {
     const { network, world } = this.#lab;
     const prng = world.prngFor(`${this.url} ${world.nowMs}`);
-    const host = virtualHost(process, {
+    return virtualHost(process, {
       network,
       drive: this.drive,
+      bucket: { mount: () => this.#lab.bucketFor(process) },
       prng,
       clock: this.clock.mount(process, 0),
     });
-    return { ...host, openBucket: () => this.#lab.bucketFor(process) };
   }
 
   configOf(settings: Settings): NodeConfig {
@@ -146,6 +146,8 @@ export class Lab {
   readonly requests: (keyof Bucket)[] = [];
   /** If set, each request to the bucket fails with this message. */
   outage: string | null = null;
+  /** The duration of each request to the bucket. */
+  latencyMs = 10;
 
   get dateMs(): number {
     return Math.floor(this.world.startDateMs + this.world.nowMs);
@@ -162,7 +164,7 @@ export class Lab {
   bucketFor(process: Process): Bucket {
     const request = async <Result>(method: keyof Bucket, serve: () => Result) => {
       this.requests.push(method);
-      await process.wait(10);
+      await process.wait(this.latencyMs);
       if (this.outage !== null) throw new Error(this.outage);
       return serve();
     };

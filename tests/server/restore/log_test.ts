@@ -201,3 +201,24 @@ Deno.test(
     assertEquals(await restored.count({}), 13);
   }),
 );
+
+Deno.test(
+  "a stop that gives up an upload says so, and one that has nothing to upload does not",
+  inLab(async (lab) => {
+    await lab.found([lab.one], IN_BUCKET);
+    const failures = [];
+    for (const writes of [false, true]) {
+      lab.latencyMs = 10;
+      const kv = await lab.run([lab.one], IN_BUCKET);
+      await lab.untilUploaded();
+      lab.latencyMs = 4_000;
+      if (writes) await kv.put("a", 2);
+      await lab.one.stop();
+      failures.push(lab.one.events.find((event) => event.kind === "backup_failed")?.reason);
+    }
+    assertEquals(failures, [
+      undefined,
+      'The node has stopped before its last writes were uploaded, in "s3://bucket/store"',
+    ]);
+  }),
+);

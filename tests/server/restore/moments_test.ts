@@ -265,3 +265,30 @@ Deno.test(
     assertEquals(await restored(lab, { ...settings, RESTORE: `${store}@${moment}` }), 1);
   }),
 );
+
+Deno.test(
+  "a token stays revoked if only another member's directory has the revocation",
+  inLab(async (lab) => {
+    const settings = { ...IN_DIRECTORY, ROOT_TOKEN };
+    const store = await lab.found(lab.trio, settings);
+    const kv = lab.client(lab.trio, ROOT_TOKEN);
+    await kv.moveLeader("n1");
+    await lab.untilUploaded();
+    const tokens = await Array.fromAsync(
+      ["kept", "revoked"],
+      async (name) => (await kv.auth.createToken(name, { roles: ["root"] })).token,
+    );
+    const moment = await lab.moment();
+    await kv.put("a", 2).then(() => lab.untilUploaded());
+    await kv.moveLeader("n2");
+    await lab.untilUploaded();
+    await kv.auth.revokeToken("revoked").then(() => lab.untilUploaded());
+    for (const box of lab.trio) box.wipe();
+    await lab.run(lab.trio, { ...settings, RESTORE: `${store}@${moment}` });
+    assertEquals(lab.one.events.find((event) => event.kind === "restored")!.warnings, []);
+    assertEquals(
+      await Array.fromAsync(tokens, (token) => outcomeOf(lab.client(lab.trio, token).get("a"))),
+      ["ok", "unauthenticated"],
+    );
+  }),
+);

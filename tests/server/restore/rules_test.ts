@@ -8,6 +8,7 @@ import {
   assertNotEquals,
   assertStringIncludes,
 } from "@std/assert";
+import { startNodeOn } from "@raftkv/server";
 import { outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { contentsOf, DATA, IN_BUCKET, IN_DIRECTORY, inLab, type Lab } from "./lab.ts";
 
@@ -346,5 +347,67 @@ Deno.test(
       last = ids;
     }
     assert(Number.isSafeInteger(last.lease) && Number.isSafeInteger(last.index));
+  }),
+);
+
+Deno.test(
+  "a former member that a permission or TLS hides may still serve, so nothing is restored",
+  inLab(async (lab) => {
+    const RESTORE = await lab.found(lab.trio, IN_BUCKET);
+    const stranger = lab.boxes[3]!;
+    for (
+      const [error, reason] of [
+        [new Deno.errors.NotCapable("Requires net access"), "Requires net access"],
+        [new TypeError("fetch failed", { cause: new Error("UnknownIssuer") }), "its certificate"],
+      ] as const
+    ) {
+      stranger.start({ ...IN_BUCKET, RESTORE }, (host, ...rest) => {
+        const network = { ...host.network, fetch: () => Promise.reject(error) };
+        return startNodeOn({ ...host, network }, ...rest);
+      });
+      await lab.until(() => stranger.waitsFor || stranger.node);
+      assertStringIncludes(stranger.waitsFor, `the old store, and cannot be asked: ${reason}`);
+    }
+  }),
+);
+
+Deno.test(
+  "members that have joined a restore without getting its state start over if its only copy is lost",
+  inLab(async (lab) => {
+    const settings = { ...IN_BUCKET, RESTORE: await lab.found(lab.trio, IN_BUCKET) };
+    const [first, ...others] = lab.trio;
+    wipeAll(lab);
+    lab.startAll(lab.trio, settings);
+    lab.world.onStep = () => {
+      for (const box of others) if (box.node !== null) box.kill();
+    };
+    await lab.until(() => others.every(({ files }) => files.includes("incarnation")));
+    await lab.world.sleep(2_000);
+    lab.world.onStep = () => {};
+    assertEquals(others.flatMap(({ files }) => files).filter((name) => /^snapshot/.test(name)), []);
+    first.wipe();
+    assertEquals(await contentsOf(await lab.run(lab.trio, settings)), { a: 1 });
+  }),
+);
+
+Deno.test(
+  "a gap in one member's directory does not hold up the member that has the latest state",
+  inLab(async (lab) => {
+    const RESTORE = await lab.found(lab.trio, IN_DIRECTORY);
+    const kv = lab.client(lab.trio);
+    for (const id of ["n1", "n2"]) {
+      await kv.moveLeader(id);
+      for (const value of [2, 3, id]) await kv.put("a", value).then(() => lab.untilUploaded());
+    }
+    wipeAll(lab);
+    const { drive } = lab.one;
+    const { history: { pieces } } = await lab.catalog(IN_DIRECTORY, RESTORE);
+    const kept = drive.read("/backups/log").filter(({ name }) =>
+      !pieces.at(-2)!.path.endsWith(name)
+    );
+    drive.empty("/backups/log");
+    drive.write("/backups/log", kept);
+    const restored = await lab.run(lab.trio, { ...IN_DIRECTORY, RESTORE });
+    assertEquals(await contentsOf(restored), { a: "n2" });
   }),
 );
