@@ -31,7 +31,8 @@ export {
   withStoreStartTime,
 } from "./backups/files.ts";
 export { beginNewStore, markIn } from "./backups/new_store.ts";
-export { type ReplayMachine, restoreState } from "./backups/replay.ts";
+export { chainFrom } from "./backups/log_chain.ts";
+export { replayLog, type ReplayMachine, restoreState } from "./backups/replay.ts";
 export { findHistory, planRestore, type RestorePlan } from "./backups/restore_plan.ts";
 export { type StoreBackups, storesOf } from "./backups/stores.ts";
 export { BackupKeyError, type BackupTarget } from "./backups/target.ts";

@@ -8,8 +8,10 @@ export interface RollbackArguments {
   readonly prefix: string;
   readonly to: number;
   readonly until: number;
-  /** The backup file, if the keys come from one. */
+  /** The backup file or the target, if the keys come from one. */
   readonly from?: string | undefined;
+  /** The store in that target. */
+  readonly store?: string | undefined;
   readonly includeLeased?: boolean;
 }
 
@@ -32,7 +34,7 @@ const CONNECTION_FLAGS = [
  * @param given The flags of the command that prints it.
  */
 export function rollbackLine(
-  { prefix, to, until, from, includeLeased }: RollbackArguments,
+  { prefix, to, until, from, store, includeLeased }: RollbackArguments,
   given: Pick<FlagValues, "all">,
 ): string {
   const flags = [
@@ -40,6 +42,7 @@ export function rollbackLine(
       given.all(name).map((value) => `--${name} ${shellQuote(value)}`)
     ),
     ...from === undefined ? [] : [`--from ${shellQuote(from)}`],
+    ...store === undefined ? [] : [`--store ${store}`],
     `--to ${to} --until ${until}`,
     ...includeLeased === true ? ["--include-leased"] : [],
   ].join(" ");

@@ -138,19 +138,35 @@ async function replay<Machine extends ReplayMachine>(
 
 async function replayInto(
   machine: ReplayMachine,
-  { history: { target }, base, pieces, momentMs }: RestorePlan,
+  plan: RestorePlan,
   { onProgress }: Pick<ReplayOptions<unknown>, "onProgress">,
-): Promise<Omit<ReplayedState<unknown>, "machine" | "warnings">> {
+): ReturnType<typeof replayLog> {
+  const { history: { target }, base, pieces } = plan;
   const baseBytes = await target.sizeBytesOf(base.path) ?? 0;
   const bytesTotal = pieces.reduce((sum, { sizeBytes }) => sum + sizeBytes, baseBytes);
   let bytesRead = 0;
+  const onRead = (bytes: number) => onProgress({ bytesRead: bytesRead += bytes, bytesTotal });
   async function* counted(chunks: AsyncIterable<Uint8Array>) {
     for await (const chunk of chunks) {
       yield chunk;
-      await onProgress({ bytesRead: bytesRead += chunk.length, bytesTotal });
+      await onRead(chunk.length);
     }
   }
   await readBackup(counted(target.get(base.path)), { name: base.path, sink: machine.restorer() });
+  return await replayLog(machine, plan, onRead);
+}
+
+/**
+ * Applies the log of a plan to a machine that holds the plan's backup.
+ *
+ * @param onRead Awaited after each piece, with its size in bytes.
+ * @throws {BackupDamagedError} as `restoreState` does
+ */
+export async function replayLog(
+  machine: ReplayMachine,
+  { history: { target }, base, pieces, momentMs }: RestorePlan,
+  onRead: (bytes: number) => unknown = () => {},
+): Promise<{ last: LogPosition; timeMs: number; entries: number }> {
   let { timeMs, header: { point: { last } } } = base;
   const result = () => ({ last, timeMs, entries: last.index - base.index });
   for await (const [piece, { point, stateHash, entries }] of readPieces(target, pieces)) {
@@ -171,7 +187,7 @@ async function replayInto(
     if (machine.apply && point.last.index === last.index && machine.stateHash !== stateHash) {
       throw damage("Its replay gives another state than the store had");
     }
-    await onProgress({ bytesRead: bytesRead += piece.sizeBytes, bytesTotal });
+    await onRead(piece.sizeBytes);
   }
   return result();
 }

@@ -1,5 +1,6 @@
 // Reads the earlier state of a prefix from a backup. A backup includes the store's history, so it
-// can show any revision that was not yet compacted, normally those of the hour before it.
+// can show any revision that was not yet compacted, normally those of the hour before it. In a
+// target, the log after a backup gives the later ones.
 
 import { type Client, type PastEntry, RawValue } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
@@ -11,7 +12,13 @@ import {
   type StoreIdentity,
 } from "@raftkv/core/identity";
 import { type Key, keyFromBytes, type KvReader, type KvRecord, prefixEnd } from "@raftkv/core/kv";
-import type { StoreBackups } from "@raftkv/server/backup-files";
+import {
+  chainFrom,
+  type History,
+  replayLog,
+  type RestorePlan,
+  type StoreBackups,
+} from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import {
@@ -32,8 +39,10 @@ import {
 
 /** The keys of a prefix at one revision of a backup. */
 interface BackupSource {
-  /** The path of the backup file. */
+  /** The path of the backup file, or the target if its log was needed too. */
   readonly from: string;
+  /** The history in that target. */
+  readonly store?: string;
   readonly revision: number;
   /** The time at which the store had this state, if it is known. */
   readonly timeMs: number | undefined;
@@ -51,11 +60,13 @@ interface BackupSource {
 interface CandidateBackup {
   readonly from: string;
   readonly others: readonly StoreBackups[];
+  /** The histories in its target. */
+  readonly histories: readonly History[];
 }
 
 /**
- * Returns the keys of a prefix as they were at `when`, or at the end of the backup if that is
- * earlier. `path` is a backup file, or a directory or a bucket to choose from.
+ * Returns the keys of a prefix as they were at `when`, or at the end of the backup and its log
+ * if that is earlier. `path` is a backup file, or a directory or a bucket to choose from.
  *
  * @throws {CommandFailure} if the history of every backup begins later
  */
@@ -64,29 +75,31 @@ export async function loadPrefixFromBackup(
     readonly invocation: Invocation<never, "store">;
     readonly client: Client;
   },
-  { path, prefix, when = { revision: Infinity } }: {
+  { path, prefix, when }: {
     readonly path: string;
     readonly prefix: string;
     readonly when: RevisionOrTime | undefined;
   },
 ): Promise<BackupSource> {
-  const point = await resolveRelativeTime(client, when);
+  const point = await resolveRelativeTime(client, when ?? { revision: Infinity });
   const { clusterId, storeId = null } = await client.status();
   const running = { clusterId, storeId };
   const checker = new IntactBackupFinder(invocation);
-  for await (
-    const { from, others } of findCandidateBackups(path, { invocation, point, running, checker })
-  ) {
+  const candidates = findCandidateBackups(path, { invocation, point, running, checker });
+  for await (const { from, others, histories } of candidates) {
     const { summary: { header }, machine } = await loadKvMachineBackup(invocation.context, from);
+    // Without --to, the log would bring back the very mistake.
+    const log = when && planLogUpTo(point, { from, histories });
+    const endMs = log ? (await replayLog(machine, log)).timeMs : header.takenAtMs;
     const isAfterEnd = "revision" in point
-      ? point.revision >= header.revision
-      : point.timeMs >= header.takenAtMs;
-    const revision = isAfterEnd ? header.revision : resolveRevisionInBackup(machine, point);
+      ? point.revision >= machine.revision
+      : point.timeMs >= endMs;
+    const revision = isAfterEnd ? machine.revision : resolveRevisionInBackup(machine, point);
     if (revision === undefined) continue;
     // A store that began anew after a loss has the same cluster id, and gives the same ids to other leases.
     const isOwn = mayBeBackupOf(running, { ...header.identity, storeId: machine.storeId }) &&
-      header.revision <= (await client.revisionAt({})).revision;
-    const timeMs = isAfterEnd ? header.takenAtMs : machine.times.timeOf(revision);
+      machine.revision <= (await client.revisionAt({})).revision;
+    const timeMs = isAfterEnd ? endMs : machine.times.timeOf(revision);
     const entries = readPrefixAtRevision(machine, { prefix, revision, isOwn });
     if (others.length > 0) {
       await invocation.output.note(
@@ -96,12 +109,31 @@ export async function loadPrefixFromBackup(
       );
     }
     const otherStores = others.length === 0 ? undefined : others.map(({ name }) => name);
-    return { from, revision, timeMs, entries, damaged: checker.damaged, otherStores };
+    const source = log ? { from: path, store: log.history.name } : { from };
+    return { ...source, revision, timeMs, entries, damaged: checker.damaged, otherStores };
   }
   const what = "revision" in point ? `revision ${point.revision}` : describeTime(point.timeMs);
   const message =
     `Cannot read ${what} from "${path}": Its history begins later; use an older backup`;
   throw new CommandFailure(message, { code: "compacted" });
+}
+
+/** Plans the replay of the log that follows a backup towards `point`, if it has any. */
+function planLogUpTo(
+  point: AbsoluteRevisionOrTime,
+  { from, histories }: Pick<CandidateBackup, "from" | "histories">,
+): RestorePlan | undefined {
+  const [history, rival] = histories.filter(({ bases }) => bases.some(({ path }) => path === from));
+  const base = history?.bases.find(({ path }) => path === from);
+  // Only the operator chooses between two histories.
+  if (history === undefined || base === undefined || rival !== undefined) return undefined;
+  const chain = chainFrom(base, history.pieces);
+  const count = [base, ...chain].findIndex(({ revision, timeMs }) =>
+    "revision" in point ? revision >= point.revision : timeMs > point.timeMs
+  );
+  const pieces = count < 0 ? chain : chain.slice(0, count);
+  const momentMs = "timeMs" in point ? point.timeMs : Infinity;
+  return pieces.length === 0 ? undefined : { history, base, pieces, momentMs };
 }
 
 /**
@@ -124,20 +156,21 @@ async function* findCandidateBackups(
     if (name !== undefined) {
       throw new UsageError(`Cannot use --store: "${path}" is neither a directory nor a bucket`);
     }
-    return yield { from: path, others: [] };
+    return yield { from: path, others: [], histories: [] };
   }
   const contents = await readTarget(invocation, path);
   const all = contents.stores;
-  const own = name === undefined
-    ? backupGroupsForRollback(all, running)
-    : (await selectStore(contents, name)).stores;
+  const { stores: selected, histories } = name === undefined
+    ? contents
+    : await selectStore(contents, name);
+  const own = name === undefined ? backupGroupsForRollback(all, running) : selected;
   const earlier = name === undefined ? backupsOfPreviousStore(own, all) : [];
   let hasIntact = false;
   for (const stores of [own, earlier]) {
     const others = name === undefined ? all.filter((store) => !stores.includes(store)) : [];
     for await (const from of intactBackupsAround(point, stores, checker)) {
       hasIntact = true;
-      yield { from, others };
+      yield { from, others, histories };
     }
   }
   if (name === undefined && own.length + earlier.length < all.length) {

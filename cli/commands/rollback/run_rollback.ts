@@ -38,6 +38,8 @@ interface RollbackTarget {
    * state comes from the store's history.
    */
   readonly from?: string;
+  /** The history to read, if `from` is a target. */
+  readonly store?: string;
   readonly entries?: Iterable<PastEntry>;
 }
 
@@ -196,13 +198,13 @@ async function resolveTargetAndPlan(
 async function applyWithResumeAdvice(
   invocation: Invocation<"include-leased">,
   client: Client,
-  { prefix, target: { revision: to, from }, plan, mayResume }: PlannedRollback & {
+  { prefix, target: { revision: to, from, store }, plan, mayResume }: PlannedRollback & {
     readonly mayResume: boolean;
   },
 ): Promise<RollbackResult> {
   const includeLeased = invocation.flags.has("include-leased");
   const resume = rollbackLineWithEnvEndpoints(
-    { prefix, to, until: plan.until, from, includeLeased },
+    { prefix, to, until: plan.until, from, store, includeLeased },
     invocation,
   );
   // The plan has the values, but a second run would read them from a history that this one compacts.

@@ -94,6 +94,33 @@ Deno.test(
 );
 
 Deno.test(
+  "rollback --to reads the log after the last backup, and so does the command to resume it",
+  heavy,
+  async () => {
+    await using store = new BackedUpStore("directory");
+    const first = await store.start();
+    const { revision } = await first.kv.put("k", "right");
+    const moment = await momentBetween();
+    await first.kv.put("k", "wrong");
+    await first.node.close();
+    const { node, kv } = await store.start();
+    const rollBack = async (flags: string) => {
+      await kv.put("k", "wrong");
+      const { stderr } = await store.command(
+        `rollback --all --from TARGET ${flags} --yes --node ${node.url}`,
+      );
+      return [
+        (await kv.get("k"))?.value,
+        stderr.includes(`--store ${first.storeId} --to ${revision} `),
+      ];
+    };
+    assertEquals(await rollBack(`--to ${moment}`), ["right", true]);
+    assertEquals(await rollBack(`--store ${first.storeId} --to ${revision}`), ["right", true]);
+    assertEquals(await rollBack(""), [undefined, false]);
+  },
+);
+
+Deno.test(
   "members that are restored from a growing target form one cluster only if their states are equal",
   heavy,
   async () => {
