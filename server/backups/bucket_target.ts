@@ -3,6 +3,7 @@
 // identifies the backup key. A listing thus shows which files are complete, and which key opens them.
 
 import { createHmac } from "node:crypto";
+import { errorMessageOf } from "@raftkv/core";
 import { concatBytes } from "@raftkv/core/bytes";
 import { BackupDamagedError } from "@raftkv/storage/backup";
 import {
@@ -91,7 +92,7 @@ export class BucketTarget implements BackupTarget {
       const bytes = object === undefined ? "missing" : await this.#request(
         object.sizeBytes,
         (signal) => this.#bucket.get(object.name, { key, signal }),
-      );
+      ).catch(this.#failureTo(`read "${path}"`));
       if (bytes === "missing" && object !== undefined) throw new BackupGoneError(path);
       if (typeof bytes === "string") {
         const reason = `Its object number ${number} is ${bytes}`;
@@ -171,7 +172,8 @@ export class BucketTarget implements BackupTarget {
   /** Removes the marked object first, so that the rest counts as an unfinished upload. */
   async #removeUpload({ objects }: Upload): Promise<void> {
     for (const { name } of objects.filter(Boolean).reverse()) {
-      await this.#request(0, (signal) => this.#bucket.remove(name, { signal }));
+      await this.#request(0, (signal) => this.#bucket.remove(name, { signal }))
+        .catch(this.#failureTo("delete old backups"));
     }
   }
 
@@ -206,6 +208,13 @@ export class BucketTarget implements BackupTarget {
 
   #nameOf(path: string): string {
     return path.slice(this.location.length + 1);
+  }
+
+  #failureTo(action: string): (cause: unknown) => never {
+    return (cause) => {
+      this.#signal.throwIfAborted();
+      throw new Error(`Cannot ${action}: ${errorMessageOf(cause)}`, { cause });
+    };
   }
 
   async #request<Result>(

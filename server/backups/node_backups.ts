@@ -8,8 +8,11 @@ import type { Clock } from "../host/host.ts";
 import { openTargets } from "./open_targets.ts";
 import { type BackedUpNode, ScheduledBackups } from "./schedule.ts";
 
-/** The time that a stop gives to the last upload, and then to a disk that may hang. */
-const FLUSH_WAIT_MS_MAX = 3_000;
+/**
+ * The time that a stop gives to the last upload, and then to a disk that may hang. A store's first upload
+ * takes six requests in a row. Both together stay below the ten seconds after which Docker kills.
+ */
+const FLUSH_WAIT_MS_MAX = 6_000;
 const ABORT_WAIT_MS_MAX = 2_000;
 
 /** Starts, reports and stops the schedules of a node. */

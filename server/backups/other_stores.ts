@@ -17,20 +17,26 @@ const LOST = { kind: "lost", setBack: true } as const;
  */
 export function summarizeOtherStoresBackups(
   others: readonly ScheduledBackup[],
-  { lostPieces, storeId, dateMs }: {
+  { lostPieces, lastPieces, storeId, dateMs }: {
     readonly lostPieces: readonly LogPiece[];
+    /** The last piece of the log of each store. */
+    readonly lastPieces: ReadonlyMap<string, LogPiece>;
     readonly storeId: string | null;
     readonly dateMs: number;
   },
 ): OtherBackupsJson[] {
-  const stores = storesOf(others).map(({ name, backups, latest }): OtherBackupsJson => ({
-    store: name,
-    count: backups.length,
-    file: latest.path,
-    revision: latest.revision,
-    ageMs: Math.max(0, dateMs - latest.takenAtMs),
-    ...carriesStoreId(latest, storeId) ? LOST : { kind: "other" },
-  }));
+  const stores = storesOf(others).map(({ name, backups, latest }): OtherBackupsJson => {
+    const isLost = carriesStoreId(latest, storeId);
+    const piece = isLost ? lostPieces.at(-1) : lastPieces.get(name);
+    return {
+      store: name,
+      count: backups.length,
+      file: latest.path,
+      revision: Math.max(latest.revision, piece?.revision ?? 0),
+      ageMs: Math.max(0, dateMs - Math.max(latest.takenAtMs, piece?.timeMs ?? 0)),
+      ...isLost ? LOST : { kind: "other" },
+    };
+  });
   const last = lostPieces.at(-1);
   // A short rollback loses only writes that no backup file has yet.
   if (last !== undefined && !stores.some(({ setBack }) => setBack)) {

@@ -114,6 +114,7 @@ export class ScheduledBackups {
       shortOfRoom: this.#retention.hasDeletedForSpace,
       others: summarizeOtherStoresBackups(this.#isConfirmed ? others : [], {
         lostPieces: this.#lostPieces,
+        lastPieces: this.#log.lastByStore,
         storeId: machine.storeId,
         dateMs: clock.dateMs(),
       }).map((other) => ({ ...other, file: absolute(other.file) })),

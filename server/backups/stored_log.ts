@@ -26,6 +26,8 @@ export class StoredLog {
   #bases: readonly StoredPoint[] = [];
   /** The pieces of the same store that are proved to be of another history. */
   foreign: readonly LogPiece[] = [];
+  /** The last piece of each store in the target. */
+  lastByStore: ReadonlyMap<string, LogPiece> = new Map();
 
   constructor(target: BackupTarget, onProgress: () => void) {
     this.#target = target;
@@ -65,6 +67,7 @@ export class StoredLog {
   /** Lists the pieces of a store, and returns them. Call `update` next. */
   async list(storeId: string): Promise<readonly LogPiece[]> {
     const pieces = parsePieceNames(await this.#target.list("log/"), this.#target.location);
+    this.lastByStore = new Map(pieces.map((piece) => [piece.storeId, piece]));
     return this.#listed = pieces.filter((piece) => piece.storeId === storeId);
   }
 

@@ -71,7 +71,7 @@ export class BackupGoneError extends Error {
 /** None of the backup keys opens a file. */
 export class BackupKeyError extends Error {
   constructor(path: string) {
-    super(`Wrong backup key: "${path}" was encrypted with another one, which is needed too`);
+    super(`Wrong backup key: "${path}" was encrypted with a key that is not among the given ones`);
   }
 }
 

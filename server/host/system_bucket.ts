@@ -122,7 +122,11 @@ export class SystemBucket implements Bucket {
       signal.throwIfAborted();
       const cause = errorMessageOf(error instanceof Error ? error.cause ?? error : error);
       // The start of the message has the URL of the object, which differs for each attempt.
-      throw new Error(`Cannot reach ${endpoint}: ${cause.replace(/^.*for url \(\S*\): /s, "")}`);
+      const reason = cause.replace(/^.*for url \(\S*\): /s, "");
+      const advice = reason.includes("UnknownIssuer")
+        ? ": Set DENO_CERT to the file of its CA"
+        : "";
+      throw new Error(`Cannot reach ${endpoint}: ${reason}${advice}`);
     }
   }
 }
@@ -133,7 +137,11 @@ const decoder = new TextDecoder();
 function failureOf(response: BucketResponse): Error {
   const code = errorCodeOf(response);
   if (code === null) {
-    const advice = response.status >= 500 ? "The provider has failed" : NOT_A_BUCKET;
+    const advice = response.status >= 500
+      ? "The provider has failed"
+      : response.status === 413
+      ? "Let the proxy before the bucket pass requests of 2 MiB"
+      : NOT_A_BUCKET;
     return new Error(`HTTP ${response.status}: ${advice}`);
   }
   const advice = Object.hasOwn(ADVICE_BY_CODE, code) ? `: ${ADVICE_BY_CODE[code]}` : "";

@@ -28,7 +28,7 @@ const MARKER_FILE_PATTERN = /^(?:joining|had-peers|fenced|reserve\.new)$/;
 export async function peekAtLog<Result>(
   directory: Directory,
   identity: NodeIdentity,
-  read: (log: UnchangedStore) => Promise<Result>,
+  read: (log: UnchangedStore) => Result | Promise<Result>,
 ): Promise<Result> {
   let result: { readonly value: Result } | undefined;
   const check = async (log: UnchangedStore) => {
@@ -54,7 +54,7 @@ export async function hasHadSnapshot(
   identity: NodeIdentity,
 ): Promise<boolean> {
   return (await directory.list()).some((name) => SNAPSHOT_FILE_PATTERN.test(name)) ||
-    await peekAtLog(directory, identity, async ({ recovered }) => recovered.base.index > 0);
+    await peekAtLog(directory, identity, ({ recovered }) => recovered.base.index > 0);
 }
 
 /** Appends a suffix to the names of a store's files, and returns whether there were any. */

@@ -1,6 +1,7 @@
 // Starts the nodes of a local cluster, restarts those that crash, and stops them all.
 
 import type { Timers } from "@raftkv/client";
+import { variableOf } from "@raftkv/core/api/setting-names";
 import { backoffDelayMs } from "@raftkv/core/backoff";
 import type { NodeReport } from "@raftkv/server/log";
 import { EXIT, NO_RESTART_EXIT_CODES } from "../../exit_code.ts";
@@ -176,8 +177,13 @@ export class Supervisor {
       this.#fail(new ClusterFailed(`Cannot restore without ${down.node.id}: ${down.reason}`));
     }
     // Reported when the process has ended, together with the consequence.
-    if (report.event === "failed") slot.reason = report.message;
-    else this.#options.onEvent({ kind: "report", node: slot.node.id, report });
+    // This command passes the settings of backups on only as variables.
+    if (report.event === "failed") {
+      slot.reason = report.message.replace(
+        /--(restore|backup-[a-z-]+)/g,
+        (_, name) => variableOf(name),
+      );
+    } else this.#options.onEvent({ kind: "report", node: slot.node.id, report });
   }
 
   #onDeath(slot: SupervisedNode, end: ExitStatus): void {

@@ -100,7 +100,7 @@ export function describeStores(stores: readonly StoreBackups[]): string {
     return `  ${name}: ${countWithNoun(backups.length, "backup")} from ${times[0]} to ${
       times.at(-1)
     }, ` +
-      `up to revision ${latest.revision}`;
+      `the last of revision ${latest.revision}`;
   }).join("\n");
 }
 

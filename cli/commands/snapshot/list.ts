@@ -89,7 +89,7 @@ async function printAll(
       await textTable(["TAKEN", "REVISION", "FILE"], rows),
   });
   await output.warn([...new Set(problems.map(reasonOf))]);
-  await output.note(describeChoice(stores, histories));
+  if (moments.length > 0 || stores.length > 1) await output.note(describeChoice(stores, histories));
 }
 
 /**

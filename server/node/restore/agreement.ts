@@ -110,7 +110,7 @@ export function decideRestore(
     ) ?? [];
   if (survivorUrl !== undefined && !isExplicit) {
     const reason =
-      `The data directory of ${survivorUrl} has later writes than any backup. To keep them, ` +
+      `The data directory of ${survivorUrl} may have later writes than any backup. To keep them, ` +
       "remove --restore and start the members that have their data; if they are no majority, run " +
       "raftkv recover --force-new-cluster on that directory. To drop them, add a moment, as in " +
       "STORE@2100-01-01T00:00:00Z";

@@ -122,6 +122,11 @@ export async function findCandidate(
 }
 
 async function findFile({ host }: StartContext, path: string): Promise<History | null> {
+  if (await host.disk.list(path).catch(() => null) !== null) {
+    throw new RestoreChoiceError(
+      `"${path}" is a directory: Set --backup-dir to it, and name a store`,
+    );
+  }
   const target = new DirectoryTarget(dirname(path), host);
   return await target.sizeBytesOf(path) === null ? null : await historyOfFile(target, path);
 }
@@ -145,7 +150,9 @@ function checkNotRestoredBefore(
   const [which, remedy] = successor === undefined
     ? ["in this data directory", "To keep it, remove --restore"]
     : [successor, `To restore that one, set --restore to ${successor}`];
-  const again = source.isFile ? "rename the file" : "name a moment that was not restored before";
+  const again = source.isFile
+    ? "rename the file"
+    : `name a moment that was not restored before, such as ${source.name}@2100-01-01T00:00:00Z for the latest`;
   throw new RestoreChoiceError(
     `"${source.name}" was restored before, as the store ${which}, which may have later writes (see raftkv snapshot list). ` +
       `${remedy}. To go back to the old data, ${again}`,

@@ -107,7 +107,8 @@ function explainAbsence(result: MembersResult): string {
     return "still serves a store: Restart it with the same --restore";
   }
   if (result.kind === "silent") {
-    return `does not respond (${result.reason}): Start it, or leave it out of the list. ${LIST_ADVICE}`;
+    return `does not respond (${result.reason}): Start it, or read in its log why it has ` +
+      `stopped. Leave it out of the list only if its backups are lost too. ${LIST_ADVICE}`;
   }
   const reason = result.kind === "refused" ? result.error.message : result.reason;
   return `does not wait for the restore (${reason}): Restart it with the same --restore and secret`;

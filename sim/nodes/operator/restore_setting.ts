@@ -172,7 +172,7 @@ async function correctChoice(
 ): Promise<RestoreChoice> {
   const { site, site: { world, members } } = job;
   const reason = String(failed.lastError);
-  const hasSurvivor = choice.kind === "latest" && reason.includes("has later writes");
+  const hasSurvivor = choice.kind === "latest" && reason.includes("may have later writes than");
   // The old store may have rotated its backups since the operator has listed them.
   const isGone = choice.kind === "moment" && reason.includes("is not kept as of") &&
     !await isListed(job, { known, momentMs: choice.momentMs });

@@ -46,6 +46,7 @@ Deno.test("each request names a web page, a redirect, a missing bucket and missi
   const cases: readonly [(quoted: string) => Response, string][] = [
     [() => webPage(200), `HTTP 200: ${NOT_A_BUCKET}`],
     [() => webPage(404), `HTTP 404: ${NOT_A_BUCKET}`],
+    [() => webPage(413), "HTTP 413: Let the proxy before the bucket pass requests of 2 MiB"],
     [() => webPage(502), "HTTP 502: The provider has failed"],
     [() => new Response(null, { status: 404 }), `HTTP 404: ${NOT_A_BUCKET}`],
     [() => Response.redirect(elsewhere.endpoint, 307), `HTTP 307: ${NOT_A_BUCKET}`],

@@ -202,7 +202,10 @@ Deno.test(
       s3.objects.clear();
       const chunks = sizes.map((size, at) => new Uint8Array(size).fill(at));
       await openTarget(s3.env).put(PATH, chunks);
-      const stored = Array.from(s3.objects.values(), ({ bytes }) => bytes.length - sealingBytes);
+      // The objects are sent in parallel.
+      const stored = [...s3.objects.keys()].sort().map((name) =>
+        s3.objects.get(name)!.bytes.length - sealingBytes
+      );
       assertEquals(stored, expected);
       assert(Buffer.concat(chunks).equals(await contentOf(openTarget(s3.env), PATH)));
     }

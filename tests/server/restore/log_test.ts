@@ -211,7 +211,7 @@ Deno.test(
       lab.latencyMs = 10;
       const kv = await lab.run([lab.one], IN_BUCKET);
       await lab.untilUploaded();
-      lab.latencyMs = 4_000;
+      lab.latencyMs = 9_000;
       if (writes) await kv.put("a", 2);
       await lab.one.stop();
       failures.push(lab.one.events.find((event) => event.kind === "backup_failed")?.reason);
@@ -220,5 +220,17 @@ Deno.test(
       undefined,
       'The node has stopped before its last writes were uploaded, in "s3://bucket/store"',
     ]);
+  }),
+);
+
+Deno.test(
+  "the status counts the log of another store, which has writes that its backups lack",
+  inLab(async (lab) => {
+    const RESTORE = await lab.found([lab.one], IN_BUCKET);
+    lab.one.wipe();
+    const kv = await lab.run([lab.one], { ...IN_BUCKET, RESTORE });
+    await lab.untilUploaded();
+    const [other] = (await kv.status()).nodes[0]!.host!.bucket!.others;
+    assertEquals([other?.store, other?.revision], [RESTORE, 2]);
   }),
 );

@@ -167,7 +167,7 @@ Deno.test(
     lab.startAll(lab.trio, { ...IN_BUCKET, RESTORE });
     assertMatch(
       await lab.refusalOf(lab.trio),
-      /10\.0\.0\.2:\d+ has later writes .* raftkv recover/,
+      /10\.0\.0\.2:\d+ may have later writes .* raftkv recover/,
     );
     assertEquals(hasMovedFiles(lab), false);
     const kv = await lab.run(lab.trio, {
@@ -409,5 +409,14 @@ Deno.test(
     drive.write("/backups/log", kept);
     const restored = await lab.run(lab.trio, { ...IN_DIRECTORY, RESTORE });
     assertEquals(await contentsOf(restored), { a: "n2" });
+  }),
+);
+
+Deno.test(
+  "a directory as the value of --restore is refused with the way to restore from it",
+  inLab(async (lab) => {
+    await lab.found([lab.one], IN_DIRECTORY);
+    lab.startAll([lab.one], { RESTORE: "/backups" });
+    assertStringIncludes(await lab.refusalOf([lab.one]), "is a directory: Set --backup-dir");
   }),
 );

@@ -204,11 +204,11 @@ Deno.test("the cluster fails when its nodes wait to restore with one that has ex
   const { supervisor, spawner, time, events } = scene();
   const [first, second] = spawner.spawned;
   second?.report({ event: "restore_waits", problem: "n1 restores" });
-  first?.report({ event: "failed", message: "Cannot read backup" });
+  first?.report({ event: "failed", message: "Correct --restore" });
   first?.end({ code: 5, signal: null });
   await time.settle();
   assertEquals(events.map(({ kind }) => kind), ["report", "left_down"]);
   second?.report({ event: "restore_waits", problem: "no connection to n1" });
-  await assertRejects(() => supervisor.failed, ClusterFailed, "without n1: Cannot read backup");
+  await assertRejects(() => supervisor.failed, ClusterFailed, "without n1: Correct RAFTKV_RESTORE");
   await supervisor.stop();
 });

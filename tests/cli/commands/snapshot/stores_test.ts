@@ -40,7 +40,7 @@ for (const [name, backups, last] of LAST_LINES) {
     assertEquals(stdout.trimEnd().split(sep).at(-1), nameOf(last + 1, backups[last]!));
     assertMatch(
       stderr,
-      /of 2 stores.* --store\n.*: \d backups? from 2000-.*\n.* up to revision \d+\n$/,
+      /of 2 stores.* --store\n.*: \d backups? from 2000-.*\n.* the last of revision \d+\n$/,
     );
   });
 }
