@@ -358,6 +358,10 @@ export class Machine {
       if (this.drive.hungReads === "") return;
     }
     if (event.kind === "backup_failed" && this.#isOfBucketFault(event.reason)) return;
+    if (event.kind === "backup_failed" && event.reason.includes("has stopped before")) {
+      const delays = [BUCKET_FAULT_NAME, "slow-disk", "slow-reads", "pause"];
+      if (delays.some((name) => this.#site.begun.has(name))) return;
+    }
     if (event.kind === "backup_saved") this.backups.onSaved(event.file);
     if (event.kind === "backup_failed" && this.backups.maybeTakeReport(event.reason)) return;
     if (event.kind === "backup_failed" && this.#maySkip(event.reason)) {

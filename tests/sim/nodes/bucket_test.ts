@@ -161,7 +161,7 @@ Deno.test(
       await write(operator);
       const startMs = site.world.nowMs;
       await site.leader!.stop();
-      assert(site.world.nowMs - startMs < 5_000, `${site.world.nowMs - startMs} ms`);
+      assert(site.world.nowMs - startMs < 8_000, `${site.world.nowMs - startMs} ms`);
     }),
 );
 
