@@ -166,7 +166,7 @@ export class ScheduledBackups {
 
   /** Reports that the node stops before the target has its last writes, if that is so. */
   reportUnfinishedUpload(): void {
-    const error = "The node has stopped before its last writes were uploaded";
+    const error = "The node has stopped before it could confirm the upload of its last writes";
     if (this.follower.isUploading) this.#record("log", { error });
   }
 

@@ -53,7 +53,7 @@ export const STARTING_NODE_HEADERS = {
   run: "raftkv-run",
   /** The id of the cluster whose data the node holds, although it cannot start. */
   keepsData: "raftkv-keeps-data",
-  /** The node waits to restore a backup. The value is its offer to the other members, as JSON. */
+  /** The node waits to restore a backup. The body is its offer to the other members. */
   restore: "raftkv-restore",
 } as const;
 
@@ -95,11 +95,10 @@ export async function sendMembersRequest(
   if (headers.has(STARTING_NODE_HEADERS.empty)) {
     return { kind: "empty", reason: "The node at this URL has no data directory yet" };
   }
-  const offer = headers.get(STARTING_NODE_HEADERS.restore);
-  if (offer !== null) {
+  if (headers.has(STARTING_NODE_HEADERS.restore)) {
     const reason =
       "The node at this URL waits to restore a backup: Give all members the same --restore";
-    return { kind: "restoring", offer: parseJson(offer), reason };
+    return { kind: "restoring", offer: parseJson(text), reason };
   }
   const clusterId = headers.get(STARTING_NODE_HEADERS.keepsData);
   if (clusterId !== null) {

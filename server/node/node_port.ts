@@ -13,6 +13,7 @@ import { listen } from "../listener/listener.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { EmptyNodePeerListener } from "../membership/empty_node_peer_listener.ts";
+import { STARTING_NODE_HEADERS } from "../membership/members_client.ts";
 import type { ServingNode } from "../service/services.ts";
 import type { NodeApi } from "./node_options.ts";
 import type { NodeResources } from "./replicated_machine.ts";
@@ -32,6 +33,8 @@ export class NodePort {
     | null = null;
   /** Why the start is waiting, as `/health` shows it. */
   problem: string | undefined;
+  /** What the node tells the other members while it waits to restore. */
+  offer: object | undefined;
   /**
    * Accepts the connections of former peers while the node is empty, if its settings list no other
    * member. It is closed once the node has its identity.
@@ -72,6 +75,13 @@ export class NodePort {
     starting.get(
       "/health",
       (c) => c.json({ ...health, reason: "joining", problem: this.problem }, 503),
+    );
+    starting.all(
+      "/cluster/members",
+      (c) =>
+        this.offer
+          ? c.json(this.offer, 503, { [STARTING_NODE_HEADERS.restore]: "true" })
+          : c.notFound(),
     );
     const names = new HostNames(config, origins);
     return listen({

@@ -19,6 +19,7 @@ import {
   type RestorePlan,
   type StoreBackups,
 } from "@raftkv/server/backup-files";
+import { BackupDamagedError } from "@raftkv/storage/backup";
 import type { Invocation } from "../../command.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import {
@@ -89,7 +90,9 @@ export async function loadPrefixFromBackup(
   for await (const { from, others, histories } of candidates) {
     const { summary: { header }, machine } = await loadKvMachineBackup(invocation.context, from);
     // Without --to, the log would bring back the very mistake.
-    const log = when && planLogUpTo(point, { from, histories });
+    const log = when && endsBy(point, machine)
+      ? planLogUpTo(point, { from, histories })
+      : undefined;
     const endMs = log ? (await replayLog(machine, log)).timeMs : header.takenAtMs;
     const isAfterEnd = "revision" in point
       ? point.revision >= machine.revision
@@ -118,7 +121,18 @@ export async function loadPrefixFromBackup(
   throw new CommandFailure(message, { code: "compacted" });
 }
 
-/** Plans the replay of the log that follows a backup towards `point`, if it has any. */
+/** Whether a state has no change after `point`. The date of its backup may be of a wrong clock. */
+function endsBy(point: AbsoluteRevisionOrTime, { revision, times }: KvReader): boolean {
+  return "revision" in point
+    ? point.revision > revision
+    : times.revisionAt(point.timeMs) === revision;
+}
+
+/**
+ * Plans the replay of the log that follows a backup towards `point`, if it has any.
+ *
+ * @throws {BackupDamagedError} if a piece on the way is missing
+ */
 function planLogUpTo(
   point: AbsoluteRevisionOrTime,
   { from, histories }: Pick<CandidateBackup, "from" | "histories">,
@@ -128,10 +142,18 @@ function planLogUpTo(
   // Only the operator chooses between two histories.
   if (history === undefined || base === undefined || rival !== undefined) return undefined;
   const chain = chainFrom(base, history.pieces);
-  const count = [base, ...chain].findIndex(({ revision, timeMs }) =>
+  const last = chain.findIndex(({ revision, timeMs }) =>
     "revision" in point ? revision >= point.revision : timeMs > point.timeMs
   );
-  const pieces = count < 0 ? chain : chain.slice(0, count);
+  const isLater = ({ index }: { index: number }) => index > (chain.at(-1) ?? base).index;
+  const [nextPiece, nextBase] = [history.pieces.find(isLater), history.bases.find(isLater)];
+  // Rotation deletes the log between two backups as a whole.
+  if (last < 0 && nextPiece !== undefined && nextPiece.index <= (nextBase?.index ?? Infinity)) {
+    const reason =
+      "The log that comes before it is missing: Choose a moment from raftkv snapshot list";
+    throw new BackupDamagedError({ file: nextPiece.path, offsetBytes: 0, reason });
+  }
+  const pieces = last < 0 ? chain : chain.slice(0, last + 1);
   const momentMs = "timeMs" in point ? point.timeMs : Infinity;
   return pieces.length === 0 ? undefined : { history, base, pieces, momentMs };
 }

@@ -9,6 +9,7 @@ import {
   type Directory,
   lockDataDirectory,
   type NodeIdentity,
+  openIncarnation,
   openStore,
   readIdentity,
   writeJoining,
@@ -22,7 +23,6 @@ import { NODE_ID_DEFAULT } from "../../config/config.ts";
 import { ConfigError } from "../../config/config_sources.ts";
 import type { RestoreSource } from "../../config/restore_setting.ts";
 import { sleep } from "../../host/clock.ts";
-import { STARTING_NODE_HEADERS } from "../../membership/members_client.ts";
 import { requireSecretForRestoredTokens } from "../access_checks.ts";
 import type { ReplicatedMachine } from "../replicated_machine.ts";
 import { ownUrlOf, progressReporter, type StartContext } from "../start_mode.ts";
@@ -70,7 +70,7 @@ export async function restoreIfAsked(start: StartContext, machine: Machine): Pro
   } finally {
     lock.release();
   }
-  if (port !== null) port.problem = undefined;
+  if (port !== null) port.problem = port.offer = undefined;
 }
 
 interface RestoreParts {
@@ -164,7 +164,8 @@ class Restore {
 
   #publish(): void {
     if (this.#offer.list.length === 1) return;
-    this.#start.port!.open({ [STARTING_NODE_HEADERS.restore]: JSON.stringify(this.#offer) });
+    this.#start.port!.offer = { ...this.#offer };
+    this.#start.port!.open({});
   }
 
   /** Asks the other members. `ready` means that this member is the one to restore. */
@@ -281,12 +282,16 @@ class Restore {
   }
 
   /** Takes the node's place in the restored cluster, if that has not met it yet. */
-  async #join({ clusterId, nodeId }: RestoredCluster): Promise<void> {
+  async #join({ clusterId, self }: RestoredCluster): Promise<void> {
     const { disk: { vfs }, randomBytes } = this.#start.host;
     const { directory: { path }, joined } = this.#parts;
-    if (clusterId === joined?.clusterId) return;
+    if (clusterId === joined?.clusterId) {
+      const own = await openIncarnation(path, { vfs, randomBytes });
+      if ((self?.incarnation ?? own) === own) return;
+    }
     await this.#moveAside();
-    if (nodeId === null) return;
+    if (self === undefined || self.incarnation !== undefined) return;
+    const nodeId = self.id;
     await writeJoining(path, this.#offer.list.filter((url) => url !== this.#url), { vfs });
     await (await openStore(path, { clusterId, nodeId, vfs, randomBytes, lock: { release() {} } }))
       .close();

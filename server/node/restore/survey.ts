@@ -1,7 +1,7 @@
 // Asks the members of a restore what they are doing, and the former members whether the old store still
 // serves.
 
-import type { NodeId } from "@raftkv/core/raft";
+import type { Member } from "@raftkv/core/raft";
 import { markIn } from "../../backups/new_store.ts";
 import {
   type MembersClientOptions,
@@ -18,8 +18,8 @@ const POLL_TIMEOUT_MS = 2_000;
 export interface RestoredCluster {
   readonly kind: "restored";
   readonly clusterId: string;
-  /** The id that it holds for this node; null if it has met the node before, or does not list it. */
-  readonly nodeId: NodeId | null;
+  /** Its member at this node's URL, which has an incarnation once the cluster has met it. */
+  readonly self: Member | undefined;
 }
 
 /** What a member has found. With `ready`, all listed members wait, and the old store is down. */
@@ -72,7 +72,7 @@ export async function surveyMembers(client: MembersClientOptions, asker: Asker):
     const reason = found
       ? null
       : offer.list.includes(url)
-      ? explainAbsence(result!)
+      ? explainAbsence(result!, offer)
       : explainRival(result, asker);
     if (reason !== null) return { kind: "wait", reason: `${url} ${reason}` };
     if (found && offer.list.includes(url)) offers.set(url, found);
@@ -91,10 +91,8 @@ function findRestoredCluster(
   const newest = lists.filter(({ members }) => members.length > 0).sort((a, b) => a.index - b.index)
     .at(-1);
   if (newest === undefined) return null;
-  const self = newest.members.find((member) =>
-    member.url === url && member.incarnation === undefined
-  );
-  return { kind: "restored", clusterId: newest.clusterId, nodeId: self?.id ?? null };
+  const self = newest.members.find((member) => member.url === url);
+  return { kind: "restored", clusterId: newest.clusterId, self };
 }
 
 function offerIn(result: MembersResult | undefined): Offer | undefined {
@@ -102,9 +100,11 @@ function offerIn(result: MembersResult | undefined): Offer | undefined {
 }
 
 /** Says why a listed member does not take part. */
-function explainAbsence(result: MembersResult): string {
+function explainAbsence(result: MembersResult, { mark }: Offer): string {
   if (result.kind === "responded") {
-    return "still serves a store: Restart it with the same --restore";
+    return markIn(result.list.clusterId) === mark
+      ? "has joined this restore, and waits for data that may be lost: Restart it"
+      : "still serves a store: Restart it with the same --restore";
   }
   if (result.kind === "silent") {
     return `does not respond (${result.reason}): Start it, or read in its log why it has ` +
@@ -120,7 +120,8 @@ function explainRival(
   { formerClusterIds }: Asker,
 ): string | null {
   if (result?.kind === "silent" && result.isBarred) {
-    return `may still serve the old store, and cannot be asked: ${result.reason}`;
+    return `may still serve the old store, and cannot be asked: ${result.reason}. ` +
+      "If another server has that address, use raftkv snapshot restore";
   }
   // A running node that refuses this one may be of the old store.
   const mayServe = result?.kind === "responded"

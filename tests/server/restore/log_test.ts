@@ -218,7 +218,7 @@ Deno.test(
     }
     assertEquals(failures, [
       undefined,
-      'The node has stopped before its last writes were uploaded, in "s3://bucket/store"',
+      'The node has stopped before it could confirm the upload of its last writes, in "s3://bucket/store"',
     ]);
   }),
 );

@@ -10,7 +10,16 @@ import {
 } from "@std/assert";
 import { startNodeOn } from "@raftkv/server";
 import { outcomeOf } from "../../support/harness/in_process_cluster.ts";
-import { contentsOf, DATA, IN_BUCKET, IN_DIRECTORY, inLab, type Lab } from "./lab.ts";
+import {
+  type Box,
+  contentsOf,
+  DATA,
+  IN_BUCKET,
+  IN_DIRECTORY,
+  inLab,
+  type Lab,
+  type Settings,
+} from "./lab.ts";
 
 function wipeAll(lab: Lab): void {
   for (const box of lab.boxes) box.wipe();
@@ -371,22 +380,44 @@ Deno.test(
   }),
 );
 
+/** Restores a lost cluster, but kills the members that join as soon as they have started. */
+async function restoreWithoutCopying(lab: Lab, boxes: readonly Box[]): Promise<Settings> {
+  const settings = { ...IN_BUCKET, RESTORE: await lab.found(lab.trio, IN_BUCKET) };
+  wipeAll(lab);
+  lab.startAll(lab.trio, settings);
+  lab.world.onStep = () => {
+    for (const box of boxes) if (box.events.some(({ kind }) => kind === "peer_up")) box.kill();
+  };
+  await lab.until(() => boxes.every(({ files, node }) => files.includes("incarnation") && !node));
+  await lab.world.sleep(2_000);
+  lab.world.onStep = () => {};
+  assertEquals(boxes.flatMap(({ files }) => files).filter((name) => /^snapshot/.test(name)), []);
+  return settings;
+}
+
 Deno.test(
   "members that have joined a restore without getting its state start over if its only copy is lost",
   inLab(async (lab) => {
-    const settings = { ...IN_BUCKET, RESTORE: await lab.found(lab.trio, IN_BUCKET) };
-    const [first, ...others] = lab.trio;
-    wipeAll(lab);
-    lab.startAll(lab.trio, settings);
-    lab.world.onStep = () => {
-      for (const box of others) if (box.node !== null) box.kill();
-    };
-    await lab.until(() => others.every(({ files }) => files.includes("incarnation")));
-    await lab.world.sleep(2_000);
-    lab.world.onStep = () => {};
-    assertEquals(others.flatMap(({ files }) => files).filter((name) => /^snapshot/.test(name)), []);
-    first.wipe();
+    const settings = await restoreWithoutCopying(lab, lab.trio.slice(1));
+    lab.one.wipe();
     assertEquals(await contentsOf(await lab.run(lab.trio, settings)), { a: 1 });
+  }),
+);
+
+Deno.test(
+  "a member that has joined a restore keeps its directory, unless the cluster knows it by another",
+  inLab(async (lab) => {
+    const [, kept, replaced] = lab.trio;
+    const settings = await restoreWithoutCopying(lab, [kept, replaced]);
+    const bytes = new TextEncoder().encode(`${"0".repeat(32)}\n`);
+    replaced.drive.files.writeFile(DATA, { name: "incarnation", bytes });
+    lab.startAll([kept], settings, { list: lab.trio });
+    await lab.untilServing([kept]);
+    lab.startAll([replaced], settings, { list: lab.trio });
+    await lab.untilServing([replaced]);
+    assertEquals(await contentsOf(lab.client([replaced])), { a: 1 });
+    const hasMoved = ({ files }: Box) => files.some((name) => name.includes(".before-"));
+    assertEquals([hasMoved(kept), hasMoved(replaced)], [false, true]);
   }),
 );
 

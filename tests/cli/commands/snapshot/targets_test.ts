@@ -216,6 +216,9 @@ Deno.test(
     const bytes = objects.get(piece!)!;
     objects.delete(piece!);
     await assertNamed(/The log after entry \d+ that comes before it is missing/, [1]);
+    const other = await store.site.startAt("other", {});
+    const line = `rollback --all --from TARGET --store ${storeId} --to 3 --yes --node ${other.url}`;
+    assertMatch((await store.command(line)).stderr, /The log that comes before it is missing/);
     objects.set(piece!, bytes);
 
     // Now the object before the last one seems to be missing.
