@@ -28,6 +28,8 @@ export interface BackedUpNode extends LogSource, RetainingNode {
   /** Captures the node's own state without asking a majority; null while it installs a snapshot. */
   readonly captureOwn: () => StoreView | null;
   readonly machine: BackedUpStateMachine & LogSource["machine"];
+  /** Returns when a revision was written, if the machine knows that. */
+  readonly dateOfRevision?: (revision: number) => number | undefined;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
@@ -288,11 +290,15 @@ export class ScheduledBackups {
   }
 
   async #saveIfStillDue(): Promise<boolean> {
+    const { host: { clock }, dateOfRevision } = this.#options;
+    const startMs = clock.dateMs();
     const view = await this.#capture();
     using _ = view.slices.view;
     // The node has caught up now, so it may recognize an existing backup as that of this interval.
     if (!this.#isDue) return false;
-    await this.#save(view);
+    // A slow node may lack what was written during its read, so its state must not get a later date.
+    const currentAtMs = Math.max(startMs, Math.ceil(dateOfRevision?.(view.revision) ?? Infinity));
+    await this.#save(view, Math.min(currentAtMs, clock.dateMs()));
     return true;
   }
 
@@ -304,13 +310,16 @@ export class ScheduledBackups {
     const view = this.#options.captureOwn();
     if (view === null) return null;
     using _ = view.slices.view;
-    return await this.#save(view);
+    return await this.#save(view, this.#options.host.clock.dateMs());
   }
 
-  async #save({ point, revision, storeId, slices }: StoreView): Promise<StoredPoint | null> {
-    const { service, clusterId, sizeBytesMax, target, host, onEvent } = this.#options;
+  async #save(
+    { point, revision, storeId, slices }: StoreView,
+    takenAtMs: number,
+  ): Promise<StoredPoint | null> {
+    const { service, clusterId, sizeBytesMax, target, onEvent } = this.#options;
     const identity = { clusterId, nodeId: service.nodeId as NodeId };
-    const header = { identity, takenAtMs: host.clock.dateMs(), revision, point };
+    const header = { identity, takenAtMs, revision, point };
     const sizeBytes = sizeBytesMax();
     await target.prepare(storeId!);
     await this.#retention.prepareForBackup(sizeBytes);

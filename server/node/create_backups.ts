@@ -1,5 +1,6 @@
 // Connects the backups to the state, the log and the data directory of a node.
 
+import { KvStateMachine } from "@raftkv/core/kv";
 import { dataDirectoryNeedsOf } from "../backups/disk_space.ts";
 import { NodeBackups } from "../backups/node_backups.ts";
 import type { Services, ServingNode } from "../service/services.ts";
@@ -36,6 +37,8 @@ export function createScheduledBackups<Result>(
       const captured = replica.capture(replicated.backupSlices);
       return captured && { ...captured, revision: machine.revision, storeId: machine.storeId };
     },
+    dateOfRevision: (revision) =>
+      machine instanceof KvStateMachine ? machine.times.timeOf(revision) : undefined,
     isQuiet: replicated.isQuiet,
     mayChange: replicated.mayChange,
     skewMs: () => host.clock.dateMs() - replicated.now(host.clock).wallMs,

@@ -202,11 +202,13 @@ async function deleteDataOfRunningNode(job: ProcedureRun, machine: Machine): Pro
   allowLossOfVote(job, machine);
   machine.isEnabled = false;
   machine.expectedErrors = ["LostLogError"];
+  // The upload of the log may be the first to notice.
+  machine.expectedReports = ["was deleted or replaced while the node ran"];
   machine.drive.empty(DATA_DIRECTORY);
   await job.until("the exit of the node", () => machine.run !== run || run.healthyMs > endMs);
   if (machine.run === run) world.fail("deletedData", `${machine.name} runs on without its data`);
   if (machine.hasFailed) world.hit("a node notices that its data was deleted");
-  machine.expectedErrors = [];
+  machine.expectedErrors = machine.expectedReports = [];
 }
 
 /** The time in which a healthy node must notice that its directory is empty. */

@@ -6,7 +6,9 @@ import { ApiError } from "@raftkv/core/api";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { listScheduled } from "@raftkv/server/backup-files";
 import { readBackup } from "@raftkv/storage/backup";
+import { DirectoryTarget } from "../../../server/backups/directory_target.ts";
 import { NodeBackups } from "../../../server/backups/node_backups.ts";
+import { ScheduledBackups } from "../../../server/backups/schedule.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { BackupSite, FIRST, HOUR_MS, MINUTE_MS, Store } from "./backup_site.ts";
@@ -198,4 +200,28 @@ Deno.test("two members that save different states of one revision at once keep b
   };
   await Promise.all([first.maybeSave(), second.maybeSave()]);
   assertEquals(await site.revisions(), [1, 1]);
+});
+
+Deno.test("a backup after a slow read is dated by its last write, or by the start of the read", async () => {
+  for (const [writtenMs, expectedMs] of [[-5_000, 0], [2_000, 2_000], [HOUR_MS, 9_000]] as const) {
+    using site = new BackupSite();
+    const node = site.node();
+    const startMs = site.clock.dateMs();
+    let reads = 0;
+    const backups = new ScheduledBackups({
+      ...node,
+      target: new DirectoryTarget(site.directory, node.host),
+      signal: new AbortController().signal,
+      dateOfRevision: () => startMs + writtenMs,
+      admin: {
+        capture(options) {
+          // The first read only confirms the store.
+          if (++reads === 2) site.clock.advance(9_000);
+          return node.admin.capture(options);
+        },
+      },
+    });
+    await backups.maybeSave();
+    assertEquals((await listScheduled(site.directory))[0]?.takenAtMs, startMs + expectedMs);
+  }
 });
