@@ -1,4 +1,4 @@
-// The wall-clock time as a node has checked it against its majority, for tokens and for schedules.
+// The wall-clock time as a node has checked it against its majority, for tokens, schedules and backups.
 
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";

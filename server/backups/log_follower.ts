@@ -76,6 +76,8 @@ export class LogFollower {
   #quietIndex = 0;
   /** The monotonic time up to which the target has all writes; null unless the node leads or just has. */
   #currentAtMs: number | null = null;
+  /** The last term in which the node has led. It can date only the entries of that term. */
+  #term = 0;
   #failures = 0;
   #timer: Timer | undefined;
   #running: Promise<void> | null = null;
@@ -121,6 +123,7 @@ export class LogFollower {
     if (replica.role !== "leader" || machine.storeId === null) return;
     const isUrgent = this.#currentAtMs === null || (this.#end !== null && this.#failures === 0 &&
       replica.status().snapshotIndex > Math.max(this.#end.index, this.#quietIndex));
+    this.#term = replica.status().term;
     this.#currentAtMs ??= host.clock.nowMs();
     if (isUrgent) void this.#attempt();
   }
@@ -161,6 +164,7 @@ export class LogFollower {
     if (this.#end === null) [this.#end, this.#quietIndex] = [await this.#sink.findEnd(), 0];
     const end = this.#end;
     const { storeId, revision, stateHash } = machine;
+    if (replica.role === "leader") this.#term = replica.status().term;
     const point = replica.capture(() => [])?.point;
     if (point?.history === undefined || storeId === null) return;
     if (end !== null && revision === end.revision && await this.#isQuietUpTo(point, end)) return;
@@ -195,6 +199,7 @@ export class LogFollower {
     let piece: LogPieceWriter | null = null;
     for await (const entries of this.#read(start.index, last.index)) {
       for (const entry of entries) {
+        if (entry.term > this.#term) return true;
         piece ??= new LogPieceWriter(present, OBJECT_BYTES);
         piece.add(entry);
         const endsTerm = entry.term < last.term &&
@@ -224,7 +229,7 @@ export class LogFollower {
       storeId,
       index: entry.index,
       epoch: epochOf(start),
-      timeMs: Math.max(0, Math.round(entry.timeMs + (entry.term === last.term ? skewMs() : 0))),
+      timeMs: Math.max(0, Math.round(entry.timeMs + (entry.term === this.#term ? skewMs() : 0))),
       revision: Math.min(
         present.revision,
         entry.index < last.index ? previous.revision + 1 : Infinity,

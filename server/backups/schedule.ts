@@ -28,6 +28,8 @@ export interface BackedUpNode extends LogSource, RetainingNode {
   /** Captures the node's own state without asking a majority; null while it installs a snapshot. */
   readonly captureOwn: () => StoreView | null;
   readonly machine: BackedUpStateMachine & LogSource["machine"];
+  /** Returns the date, by which an operator will choose a moment. */
+  readonly dateMs: () => number;
   /** Returns when a revision was written, if the machine knows that. */
   readonly dateOfRevision?: (revision: number) => number | undefined;
   readonly onEvent: (event: NodeEvent) => void;
@@ -70,7 +72,7 @@ export class ScheduledBackups {
   constructor(options: ScheduledBackupsOptions) {
     const { target, signal, host: { clock } } = options;
     this.#options = options;
-    this.#sinceMs = clock.dateMs();
+    this.#sinceMs = options.dateMs();
     this.#slotMs = Math.min(options.intervalMs / MEMBER_SLOTS_PER_INTERVAL, MEMBER_STAGGER_MS_MAX);
     this.#backups = new BackupSet({
       ...options,
@@ -91,10 +93,10 @@ export class ScheduledBackups {
 
   /** The newest backup, and the last failure. A backup does not age while the store is unchanged. */
   get state(): BackupState {
-    const { intervalMs, host: { clock } } = this.#options;
+    const { intervalMs, dateMs } = this.#options;
     const newest = this.#backups.intact.at(-1);
     const last = newest === undefined ? null : {
-      ageMs: Math.max(0, clock.dateMs() - Math.max(newest.takenAtMs, this.#unchangedAtMs)),
+      ageMs: Math.max(0, dateMs() - Math.max(newest.takenAtMs, this.#unchangedAtMs)),
       revision: newest.revision,
     };
     return { intervalMs, last, failure: this.#failure?.reason ?? null };
@@ -102,7 +104,7 @@ export class ScheduledBackups {
 
   /** A summary of the target for status reports; null until there is something to report. */
   get summary(): BackupDirectoryJson | null {
-    const { target: { isRemote, location }, machine, keep, host: { clock } } = this.#options;
+    const { target: { isRemote, location }, machine, keep, dateMs } = this.#options;
     const [failure, { behindMs }] = [this.#failure, this.follower];
     if (!this.#isConfirmed && failure === null && behindMs === null) return null;
     // An operator's shell may be in another working directory.
@@ -118,7 +120,7 @@ export class ScheduledBackups {
         lostPieces: this.#lostPieces,
         lastPieces: this.#log.lastByStore,
         storeId: machine.storeId,
-        dateMs: clock.dateMs(),
+        dateMs: dateMs(),
       }).map((other) => ({ ...other, file: absolute(other.file) })),
       ...damaged.length > 0 &&
         { damaged: { count: damaged.length, file: absolute(damaged.at(-1)!.path) } },
@@ -173,12 +175,12 @@ export class ScheduledBackups {
   }
 
   async #check(): Promise<boolean> {
-    const { target, machine, replica, host: { clock } } = this.#options;
+    const { target, machine, replica, dateMs } = this.#options;
     // A backup without the id of its store could never be attributed to that store.
     if (machine.storeId === null) return false;
     // Without a leader, nothing would come of a listing but its cost.
     if (target.isRemote && replica.status().leaderId === null) return false;
-    if (this.#isUnchanged) this.#sinceMs = this.#unchangedAtMs = clock.dateMs();
+    if (this.#isUnchanged) this.#sinceMs = this.#unchangedAtMs = dateMs();
     const mayRest = target.isRemote && this.#isConfirmed && this.#failures.schedule === null &&
       !this.#backups.needsComparison && !this.#isReviewDue && !this.#isDue;
     if (!mayRest) await this.#refresh();
@@ -258,14 +260,14 @@ export class ScheduledBackups {
 
   /** Whether the target has a backup of the current interval, or needs none. */
   get #hasCurrent(): boolean {
-    const { intervalMs, host: { clock } } = this.#options;
-    const current = Math.floor(clock.dateMs() / intervalMs);
+    const { intervalMs, dateMs } = this.#options;
+    const current = Math.floor(dateMs() / intervalMs);
     return this.#isUnchanged ||
       this.#backups.intact.some(({ takenAtMs }) => Math.floor(takenAtMs / intervalMs) === current);
   }
 
   get #isDue(): boolean {
-    const { service, replica, intervalMs, host: { clock } } = this.#options;
+    const { service, replica, intervalMs, dateMs } = this.#options;
     const members = service.members();
     const place = members.findIndex(({ id }) => id === service.nodeId);
     const isFirst = replica.role === "leader" || members.length === 1;
@@ -273,8 +275,8 @@ export class ScheduledBackups {
     if (isFirst && (this.#retention.isLogTooLong || this.#backups.hasEarlierKey)) return true;
     const slot = isFirst ? 0 : 1 + place % (MEMBER_SLOTS_PER_INTERVAL - 1);
     const waitedMs = Math.min(
-      clock.dateMs() % intervalMs,
-      Math.abs(clock.dateMs() - this.#sinceMs),
+      dateMs() % intervalMs,
+      Math.abs(dateMs() - this.#sinceMs),
     );
     return place >= 0 && waitedMs >= slot * this.#slotMs && !this.#hasCurrent;
   }
@@ -290,15 +292,15 @@ export class ScheduledBackups {
   }
 
   async #saveIfStillDue(): Promise<boolean> {
-    const { host: { clock }, dateOfRevision } = this.#options;
-    const startMs = clock.dateMs();
+    const { dateMs, dateOfRevision } = this.#options;
+    const startMs = dateMs();
     const view = await this.#capture();
     using _ = view.slices.view;
     // The node has caught up now, so it may recognize an existing backup as that of this interval.
     if (!this.#isDue) return false;
     // A slow node may lack what was written during its read, so its state must not get a later date.
     const currentAtMs = Math.max(startMs, Math.ceil(dateOfRevision?.(view.revision) ?? Infinity));
-    await this.#save(view, Math.min(currentAtMs, clock.dateMs()));
+    await this.#save(view, Math.min(currentAtMs, dateMs()));
     return true;
   }
 
@@ -310,7 +312,7 @@ export class ScheduledBackups {
     const view = this.#options.captureOwn();
     if (view === null) return null;
     using _ = view.slices.view;
-    return await this.#save(view, this.#options.host.clock.dateMs());
+    return await this.#save(view, this.#options.dateMs());
   }
 
   async #save(

@@ -1,6 +1,7 @@
 // Connects the backups to the state, the log and the data directory of a node.
 
 import { KvStateMachine } from "@raftkv/core/kv";
+import { ownDateUnlessOutvotedMs } from "../auth/majority_date.ts";
 import { dataDirectoryNeedsOf } from "../backups/disk_space.ts";
 import { NodeBackups } from "../backups/node_backups.ts";
 import type { Services, ServingNode } from "../service/services.ts";
@@ -13,6 +14,7 @@ export function createScheduledBackups<Result>(
 ): NodeBackups | null {
   if (config.backups === undefined) return null;
   const { machine } = replicated;
+  const dateMs = () => ownDateUnlessOutvotedMs(replica, host.clock);
   return new NodeBackups({
     ...config.backups,
     host,
@@ -37,11 +39,12 @@ export function createScheduledBackups<Result>(
       const captured = replica.capture(replicated.backupSlices);
       return captured && { ...captured, revision: machine.revision, storeId: machine.storeId };
     },
+    dateMs,
     dateOfRevision: (revision) =>
       machine instanceof KvStateMachine ? machine.times.timeOf(revision) : undefined,
     isQuiet: replicated.isQuiet,
     mayChange: replicated.mayChange,
-    skewMs: () => host.clock.dateMs() - replicated.now(host.clock).wallMs,
+    skewMs: () => dateMs() - replicated.now(host.clock).wallMs,
     contents: replica.contents,
     // A backup is no larger than the store is in memory.
     sizeBytesMax: () => service.memory?.usedBytes ?? service.stateBytes,

@@ -119,6 +119,7 @@ export class BackupSite extends TemporaryDirectory {
       store: { readEntries: unused },
       captureOwn: unused,
       isQuiet: unused,
+      dateMs: () => clock.dateMs(),
       skewMs: unused,
       mayChange: false,
       machine: store.machine,

@@ -292,3 +292,26 @@ Deno.test(
     );
   }),
 );
+
+Deno.test(
+  "a leader whose clock is wrong dates its backups and its log as the majority would",
+  inLab(async (lab) => {
+    const settings = { ...IN_BUCKET, BACKUP_INTERVAL_MS: "20s" };
+    lab.trio[1].clock.aheadMs = 3_600_000;
+    lab.trio[2].clock.aheadMs = -3_600_000;
+    const store = await lab.found(lab.trio, settings);
+    const kv = lab.client(lab.trio);
+    const moments = new Map<string, string>();
+    for (const id of ["n2", "n3", "n1"]) {
+      await kv.moveLeader(id);
+      await kv.put("a", id);
+      moments.set(id, await lab.moment());
+      await kv.put("a", "later").then(() => lab.world.sleep(25_000));
+    }
+    for (const [id, moment] of moments) {
+      for (const box of lab.trio) box.wipe();
+      const restored = await lab.run(lab.trio, { ...settings, RESTORE: `${store}@${moment}` });
+      assertEquals(await contentsOf(restored), { a: id });
+    }
+  }),
+);
