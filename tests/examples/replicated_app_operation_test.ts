@@ -124,12 +124,15 @@ class Operator {
     await this.#visitors.remove(1);
     await this.#raftkv("snapshot save monday.backup");
     await this.#hosts.stop(1);
-    await this.#project.run(
-      this.#hosts.placed(guideBlock("snapshot restore")).replace("raftkv", RAFTKV),
+    // The backup knows the first host by a URL with TLS.
+    await Promise.all(
+      [1, 2, 3].map((host) =>
+        this.#hosts.start(host, joining(host), {
+          RAFTKV_DATA: `restored-${host}`,
+          RAFTKV_RESTORE: "monday.backup",
+        })
+      ),
     );
-    await this.#hosts.start(1, FIRST, { RAFTKV_DATA: "data/app-1" });
-    const second = await this.#hosts.start(2, joining(2), { RAFTKV_DATA: "data/app-2" });
-    await printed(second, "became a voter");
     await using kv = this.#hosts.connect(2);
     const notes = await Array.fromAsync(
       kv.list({ prefix: "deno/default/'notes'/" }),

@@ -45,7 +45,11 @@ interface Asker {
 /** Asks all listed and former members once. */
 export async function surveyMembers(client: MembersClientOptions, asker: Asker): Promise<Survey> {
   const { url: own, offer, formerUrls, hasWholeList } = asker;
-  const known = [...new Set([...offer.list, ...formerUrls])];
+  // A listed member may have its former address with another scheme.
+  const listed = new Set(offer.list.map((url) => new URL(url).host));
+  const known = [
+    ...new Set([...offer.list, ...formerUrls.filter((url) => !listed.has(new URL(url).host))]),
+  ];
   const request = {
     ...client,
     ...UNLIMITED_DNS_WAIT_OPTION,
