@@ -210,7 +210,8 @@ export class SettingReader {
 
 /** Hides the user and password of a URL in a text, so that a message may show it. */
 export function withoutUrlPassword(text: string): string {
-  return text.replace(/:\/\/.*@/, "://…@");
+  const [start, end] = [text.indexOf("://"), text.lastIndexOf("@")];
+  return start < 0 || end < start ? text : `${text.slice(0, start)}://…${text.slice(end)}`;
 }
 
 /**

@@ -149,11 +149,13 @@ function failureOf(response: BucketResponse): Error {
 }
 
 function errorCodeOf({ bytes }: BucketResponse): string | null {
-  return /<Error[\s>].*<Code>([\w.]{1,64})<\/Code>/s.exec(decoder.decode(bytes.subarray(0, 4_096)))
-    ?.[1] ?? null;
+  const xml = decoder.decode(bytes.subarray(0, 4_096));
+  const code = textOf(xml, "Code");
+  return /<Error[\s>]/.test(xml) && /^[\w.]{1,64}$/.test(code) ? code : null;
 }
 
 /** Returns the text of the first element of a name; empty if there is none. */
 function textOf(xml: string, element: string): string {
-  return (new RegExp(`<${element}>([^<]*)<`).exec(xml)?.[1] ?? "").replaceAll("&amp;", "&");
+  const [, rest = ""] = xml.split(`<${element}>`, 2);
+  return rest.split("<", 1)[0]!.replaceAll("&amp;", "&");
 }

@@ -174,7 +174,7 @@ Deno.test(
     await t.step("it says how to restore instead of starting empty", async () => {
       await using cluster = user.start(bucket);
       assertEquals((await cluster.ended).code, 1);
-      assertStringIncludes(cluster.stderr, `--restore set to ${first.store}`);
+      assertStringIncludes(cluster.stderr, `RAFTKV_RESTORE set to ${first.store}`);
       rmSync(`${home}/data`, { recursive: true });
     });
 
