@@ -2,6 +2,7 @@
 
 import { assert, assertEquals, assertGreater, assertLessOrEqual, assertMatch } from "@std/assert";
 import { planRestore } from "../../../server/backups/restore_plan.ts";
+import { heavy } from "../../support/heavy.ts";
 import { contentsOf, IN_BUCKET, IN_DIRECTORY, inLab, KEY, type Lab } from "./lab.ts";
 
 async function bucketStatus(lab: Lab) {
@@ -14,6 +15,7 @@ function spaceIn(lab: Lab, directory: string): number {
 
 Deno.test(
   "steady writes cost one upload in five seconds, and each is in the bucket by then",
+  heavy,
   inLab(async (lab) => {
     const store = await lab.found(lab.trio, IN_BUCKET);
     const kv = lab.client(lab.trio);
@@ -93,6 +95,7 @@ Deno.test(
 
 Deno.test(
   "the log goes with the backup that it follows, and that of the kept backups stays",
+  heavy,
   inLab(async (lab) => {
     const settings = { ...IN_BUCKET, BACKUP_INTERVAL_MS: "20s", BACKUP_KEEP: "3" };
     const store = await lab.found(lab.trio, settings);
@@ -109,6 +112,7 @@ Deno.test(
 
 Deno.test(
   "in a directory, backups and log fit into 25 times the store under heavy writes",
+  heavy,
   inLab(async (lab) => {
     const settings = { ...IN_DIRECTORY, BACKUP_INTERVAL_MS: "1s", HISTORY_REVISIONS_MAX: "1" };
     await lab.found([lab.one], settings);
@@ -188,6 +192,7 @@ Deno.test(
 
 Deno.test(
   "a burst is uploaded in several objects, and a listing repairs a piece that lacks one",
+  heavy,
   inLab(async (lab) => {
     const RESTORE = await lab.found([lab.one], IN_BUCKET);
     const kv = lab.client();

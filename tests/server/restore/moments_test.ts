@@ -4,6 +4,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { defineStateMachine } from "@raftkv/embed";
 import { type MachineNode, startMachine } from "@raftkv/server";
 import { outcomeOf } from "../../support/harness/in_process_cluster.ts";
+import { heavy } from "../../support/heavy.ts";
 import {
   contentsOf,
   DATA,
@@ -39,6 +40,7 @@ async function refusal(lab: Lab, settings: Settings): Promise<string> {
 
 Deno.test(
   "each moment is restored, within a piece, across restarts, snapshots and backups",
+  heavy,
   inLab(async (lab) => {
     const settings = { ...IN_BUCKET, BACKUP_INTERVAL_MS: "20s" };
     const store = await lab.found([lab.one], settings);
@@ -268,6 +270,7 @@ Deno.test(
 
 Deno.test(
   "a token stays revoked if only another member's directory has the revocation",
+  heavy,
   inLab(async (lab) => {
     const settings = { ...IN_DIRECTORY, ROOT_TOKEN };
     const store = await lab.found(lab.trio, settings);
@@ -295,6 +298,7 @@ Deno.test(
 
 Deno.test(
   "a leader whose clock is wrong dates its backups and its log as the majority would",
+  heavy,
   inLab(async (lab) => {
     const settings = { ...IN_BUCKET, BACKUP_INTERVAL_MS: "20s" };
     lab.trio[1].clock.aheadMs = 3_600_000;

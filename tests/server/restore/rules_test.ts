@@ -10,6 +10,7 @@ import {
 } from "@std/assert";
 import { startNodeOn } from "@raftkv/server";
 import { outcomeOf } from "../../support/harness/in_process_cluster.ts";
+import { heavy } from "../../support/heavy.ts";
 import {
   type Box,
   contentsOf,
@@ -31,6 +32,7 @@ function hasMovedFiles(lab: Lab): boolean {
 
 Deno.test(
   "members on new hosts restore a lost cluster with only --join, and restart with it",
+  heavy,
   inLab(async (lab) => {
     const settings = { ...IN_BUCKET, RESTORE: await lab.found(lab.trio, IN_BUCKET) };
     wipeAll(lab);
