@@ -58,24 +58,20 @@ export async function restoreState<Machine extends ReplayMachine>(
   plan: RestorePlan,
   options: ReplayOptions<Machine> & { readonly tokens?: readonly string[] | null | undefined },
 ): Promise<ReplayedState<Machine>> {
-  let [state, { tokens }] = [await replay(plan, options), options];
-  if (tokensOf(state.machine).length === 0) return state;
   const latest = spansOf(plan.history).at(-1)!;
-  let knowsAll = Boolean(tokens) || latest.revision >= tipOf(plan.history)!.revision;
-  if (!tokens && plan.momentMs < latest.toMs) {
-    // Two states may not fit into memory, so the chosen one is replayed a second time.
-    state.machine[Symbol.dispose]?.();
-    tokens = await readTokens(plan.history, { ...options, momentMs: latest.toMs });
-    knowsAll &&= tokens !== null;
-    state = await replay(plan, options);
+  const isPast = plan.momentMs < latest.toMs;
+  // Two states may not fit into memory, so the latest one is replayed first, and freed.
+  const tokens = options.tokens ??
+    (isPast ? await readTokens(plan.history, { ...options, momentMs: latest.toMs }) : undefined);
+  const state = await replay(plan, options);
+  const [present, valid] = [tokensOf(state.machine), tokens && new Set(tokens)];
+  for (const { name, digest } of present) {
+    if (valid?.has(digest) === false) {
+      (state.machine as ReplayMachine as KvStateMachine).revokeToken(name);
+    }
   }
-  const [store, valid] = [
-    state.machine as ReplayMachine as KvStateMachine,
-    tokens && new Set(tokens),
-  ];
-  for (const { name, digest } of tokensOf(store)) {
-    if (valid?.has(digest) === false) store.revokeToken(name);
-  }
+  const reachesTip = latest.revision >= tipOf(plan.history)!.revision;
+  const knowsAll = present.length === 0 || options.tokens || (tokens !== null && reachesTip);
   return knowsAll ? state : { ...state, warnings: [...state.warnings, REVOCATIONS_WARNING] };
 }
 
@@ -91,6 +87,8 @@ export async function readTokens(
   history: History,
   options: ReplayOptions<ReplayMachine> & { readonly momentMs: number | null },
 ): Promise<string[] | null> {
+  // A program's own machine has no tokens.
+  if (!(options.createMachine() instanceof KvStateMachine)) return [];
   try {
     const { machine } = await replay(planRestore(history, options.momentMs), options);
     const digests = tokensOf(machine).map(({ digest }) => digest);

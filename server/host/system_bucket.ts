@@ -45,14 +45,16 @@ export class SystemBucket implements Bucket {
     // Some providers check no other digest of the body.
     const headers = { "content-md5": createHash("md5").update(body).digest("base64") };
     const response = await this.#send("PUT", this.#pathOf(name), { body, headers, signal })
-      // Freed at once, its memory serves the next object.
-      .finally(() => (body.buffer as ArrayBuffer).transfer(0));
+      .finally(() => free(body));
     if (!response.isOk || !response.headers.has("etag")) throw failureOf(response);
   }
 
   async get(name: string, { key, signal }: KeyedRequest): ReturnType<Bucket["get"]> {
     const response = await this.#send("GET", this.#pathOf(name), { signal });
-    if (response.isOk) return await unseal(response.bytes, { name, key }) ?? "damaged";
+    if (response.isOk) {
+      return await unseal(response.bytes, { name, key }).finally(() => free(response.bytes)) ??
+        "damaged";
+    }
     if (errorCodeOf(response) === "NoSuchKey") return "missing";
     throw failureOf(response);
   }
@@ -132,6 +134,11 @@ export class SystemBucket implements Bucket {
 }
 
 const decoder = new TextDecoder();
+
+/** Frees an object at once, so that its memory serves the next one. */
+function free({ buffer }: Uint8Array): void {
+  (buffer as ArrayBuffer).transfer(0);
+}
 
 /** Returns the error for a response. It leaves out the provider's message, which may quote credentials. */
 function failureOf(response: BucketResponse): Error {

@@ -19,11 +19,13 @@ import { hasHadSnapshot, moveStoreAside } from "@raftkv/storage/replace";
 import { beginNewStore, markIn, restoreMarkOf } from "../../backups/new_store.ts";
 import { readTokens, restoreState, REVOCATIONS_WARNING } from "../../backups/replay.ts";
 import { RestoreChoiceError } from "../../backups/restore_plan.ts";
-import { NODE_ID_DEFAULT } from "../../config/config.ts";
+import { NODE_ID_DEFAULT, processMemoryLimits } from "../../config/config.ts";
 import { ConfigError } from "../../config/config_sources.ts";
 import type { RestoreSource } from "../../config/restore_setting.ts";
 import { sleep } from "../../host/clock.ts";
 import { requireSecretForRestoredTokens } from "../access_checks.ts";
+import { createGarbageLimit } from "../garbage_limit.ts";
+import type { NodePart } from "../node_parts.ts";
 import type { ReplicatedMachine } from "../replicated_machine.ts";
 import { ownUrlOf, progressReporter, type StartContext } from "../start_mode.ts";
 import { decideRestore, newestOf, type Offer } from "./agreement.ts";
@@ -95,6 +97,7 @@ class Restore {
   /** The URLs at which the old store may still serve. */
   readonly #formerUrls: readonly string[];
   readonly #hasWholeList: boolean;
+  readonly #garbageLimit: NodePart;
 
   constructor(start: StartContext, parts: RestoreParts) {
     const { config, credentials, host, port } = start;
@@ -118,6 +121,8 @@ class Restore {
     this.#url = url;
     this.#formerUrls = former.flat();
     this.#hasWholeList = isWhole;
+    const limits = processMemoryLimits(config, host.resources.memoryLimits());
+    this.#garbageLimit = createGarbageLimit(host.resources, limits);
     const known = survivor && { clusterId: survivor.clusterId, index: survivor.index };
     const mark = restoreMarkOf(parts.source);
     this.#offer = {
@@ -184,7 +189,10 @@ class Restore {
     const step = decideRestore(found.offers, { url: this.#url, isExplicit });
     if (step.kind === "restore") return found;
     if (step.kind === "offer_tokens") {
-      this.#offer.tokens = await this.#readLatestTokens();
+      this.#offer.tokens = await readTokens(candidate.history!, {
+        ...this.#replayOptions,
+        momentMs: null,
+      });
       return await this.#look();
     }
     if (step.kind === "wait") return { kind: "wait", reason: step.reason };
@@ -195,23 +203,22 @@ class Restore {
   }
 
   get #replayOptions() {
-    const { host, signal, config } = this.#start;
     const report = progressReporter(this.#start);
     return {
-      createMachine: () => this.#parts.machine.createScratch(config),
-      async onProgress(progress: Parameters<typeof report>[0]) {
+      createMachine: () => this.#parts.machine.createScratch(this.#start.config),
+      onProgress: (progress: Parameters<typeof report>[0]) => {
         report(progress);
-        await host.scheduler.pause();
-        signal.throwIfAborted();
+        return this.#pause();
       },
     };
   }
 
-  async #readLatestTokens(): Promise<string[] | null> {
-    const options = { ...this.#replayOptions, momentMs: null };
-    // A program's own machine has no tokens.
-    if (!(options.createMachine() instanceof KvStateMachine)) return null;
-    return await readTokens(this.#parts.candidate.history!, options);
+  /** Lets the port respond, and keeps the garbage within the node's memory. */
+  async #pause(): Promise<void> {
+    const { host: { clock, scheduler }, signal } = this.#start;
+    this.#garbageLimit.onCycle!(clock.nowMs());
+    await scheduler.pause();
+    signal.throwIfAborted();
   }
 
   /** Restores the state, and returns whether that has replaced the old store. */
@@ -270,14 +277,12 @@ class Restore {
     return true;
   }
 
-  /** Pauses between slices, so that the port keeps responding. */
   async *#paced(
     slices: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
     for await (const slice of slices) {
       yield slice;
-      await this.#start.host.scheduler.pause();
-      this.#start.signal.throwIfAborted();
+      await this.#pause();
     }
   }
 
