@@ -83,7 +83,7 @@ export function tipOf({ bases, pieces }: History): Base | LogPiece | undefined {
  */
 export function planRestore(history: History, momentMs: number | null): RestorePlan {
   const untilMs = momentMs ?? Infinity;
-  const base = history.bases.findLast(({ timeMs }) => timeMs <= untilMs);
+  const base = baseBefore(history, untilMs);
   const chain = base === undefined ? [] : chainFrom(base, history.pieces);
   const reaching = chain.findIndex(({ timeMs }) => timeMs > untilMs);
   const pieces = reaching < 0 ? chain : chain.slice(0, reaching + 1);
@@ -112,6 +112,14 @@ export function planRestore(history: History, momentMs: number | null): RestoreP
   const lacking = end === undefined ? "backup" : `log after entry ${end.index}`;
   const reason = `The ${lacking} that comes before it is missing. ${kept}`;
   throw new BackupDamagedError({ file: nextPiece!.path, offsetBytes: 0, reason });
+}
+
+/** Returns the backup from which the log leads to a moment. */
+function baseBefore({ bases, pieces }: History, untilMs: number): Base | undefined {
+  const isBefore = ({ timeMs }: ChainPoint) => timeMs <= untilMs;
+  if (bases.every(isBefore) && pieces.every(isBefore)) return bases.at(-1);
+  // A clock that was behind may have given a later state an early date, so the closest date counts.
+  return bases.filter(isBefore).sort((a, b) => a.timeMs - b.timeMs).at(-1);
 }
 
 function describeMoments(history: History): string {

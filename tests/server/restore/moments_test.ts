@@ -319,3 +319,16 @@ Deno.test(
     }
   }),
 );
+
+Deno.test(
+  "a backup from a clock that was set back does not stand for the moments before it",
+  inLab(async (lab) => {
+    const store = await lab.found([lab.one], IN_DIRECTORY);
+    const [moment] = await writePieces(lab, [2, 3]);
+    lab.one.clock.aheadMs = -86_400_000;
+    await lab.world.sleep(6_000);
+    assertEquals((await lab.catalog(IN_DIRECTORY, store)).history.bases.length, 2);
+    lab.one.clock.correct();
+    assertEquals(await restored(lab, { ...IN_DIRECTORY, RESTORE: `${store}@${moment}` }), 2);
+  }),
+);
