@@ -13,6 +13,7 @@
 //   instead. It is not checked, and neither is a node that is no longer a member.
 // - The leader has gone back to the first entry that the follower lacks, but must read it from its
 //   disk first, or replace a corrupt entry by a snapshot. Either can take any time.
+// - A follower that reports a corrupt disk takes back what it has acknowledged.
 // - The wait starts again when the link goes up or down, or a long message makes progress.
 
 import { invariant } from "@raftkv/core";
@@ -76,6 +77,11 @@ export class ResendLostAppendsRule implements Rule {
         restartResponseWait(sent, nowMs);
         break;
       case "append_rejected":
+        if (message.isDamaged && message.hint.index < sent.acknowledged) {
+          sent.acknowledged = message.hint.index;
+        }
+        restartResponseWait(sent, nowMs);
+        break;
       case "snapshot_response":
         restartResponseWait(sent, nowMs);
         break;
