@@ -323,6 +323,8 @@ export class ScheduledBackups {
     const identity = { clusterId, nodeId: service.nodeId as NodeId };
     const header = { identity, takenAtMs, revision, point };
     const sizeBytes = sizeBytesMax();
+    // A node that was behind did not know the latest backup for its own.
+    await this.#backups.verifyLatest();
     await target.prepare(storeId!);
     await this.#retention.prepareForBackup(sizeBytes);
     try {

@@ -287,16 +287,17 @@ class Restore {
   }
 
   /** Takes the node's place in the restored cluster, if that has not met it yet. */
-  async #join({ clusterId, self }: RestoredCluster): Promise<void> {
+  async #join({ clusterId, members }: RestoredCluster): Promise<void> {
     const { disk: { vfs }, randomBytes } = this.#start.host;
     const { directory: { path }, joined } = this.#parts;
     if (clusterId === joined?.clusterId) {
       const own = await openIncarnation(path, { vfs, randomBytes });
-      if ((self?.incarnation ?? own) === own) return;
+      const known = members.find(({ id }) => id === joined.nodeId)?.incarnation;
+      if (known === undefined || known === own) return;
     }
     await this.#moveAside();
-    if (self === undefined || self.incarnation !== undefined) return;
-    const nodeId = self.id;
+    const nodeId = members.find(({ url, incarnation }) => url === this.#url && !incarnation)?.id;
+    if (nodeId === undefined) return;
     await writeJoining(path, this.#offer.list.filter((url) => url !== this.#url), { vfs });
     await (await openStore(path, { clusterId, nodeId, vfs, randomBytes, lock: { release() {} } }))
       .close();

@@ -18,8 +18,8 @@ const POLL_TIMEOUT_MS = 2_000;
 export interface RestoredCluster {
   readonly kind: "restored";
   readonly clusterId: string;
-  /** Its member at this node's URL, which has an incarnation once the cluster has met it. */
-  readonly self: Member | undefined;
+  /** Its members. Those that it has met have an incarnation. */
+  readonly members: readonly Member[];
 }
 
 /** What a member has found. With `ready`, all listed members wait, and the old store is down. */
@@ -86,7 +86,7 @@ export async function surveyMembers(client: MembersClientOptions, asker: Asker):
 
 function findRestoredCluster(
   results: readonly MembersResult[],
-  { url, offer }: Asker,
+  { offer }: Asker,
 ): RestoredCluster | null {
   const lists = results.flatMap((result) =>
     result.kind === "responded" && markIn(result.list.clusterId) === offer.mark ? result.list : []
@@ -95,8 +95,7 @@ function findRestoredCluster(
   const newest = lists.filter(({ members }) => members.length > 0).sort((a, b) => a.index - b.index)
     .at(-1);
   if (newest === undefined) return null;
-  const self = newest.members.find((member) => member.url === url);
-  return { kind: "restored", clusterId: newest.clusterId, self };
+  return { kind: "restored", clusterId: newest.clusterId, members: newest.members };
 }
 
 function offerIn(result: MembersResult | undefined): Offer | undefined {

@@ -4,7 +4,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { join } from "node:path";
 import { ApiError } from "@raftkv/core/api";
 import { KvStateMachine } from "@raftkv/core/kv";
-import { listScheduled } from "@raftkv/server/backup-files";
+import { listScheduled, type ScheduledBackup } from "@raftkv/server/backup-files";
 import { readBackup } from "@raftkv/storage/backup";
 import { DirectoryTarget } from "../../../server/backups/directory_target.ts";
 import { NodeBackups } from "../../../server/backups/node_backups.ts";
@@ -224,4 +224,16 @@ Deno.test("a backup after a slow read is dated by its last write, or by the star
     await backups.maybeSave();
     assertEquals((await listScheduled(site.directory))[0]?.takenAtMs, startMs + expectedMs);
   }
+});
+
+Deno.test("a node that restarts behind its latest backup still reports the damage in it", async () => {
+  using site = new BackupSite();
+  await site.runHours(site.start(), 1);
+  const [{ path }] = await listScheduled(site.directory) as [ScheduledBackup];
+  Deno.truncateSync(path, Deno.statSync(path).size - 1);
+  const store = site.store = new Store(FIRST);
+  const capture = store.capture.bind(store);
+  store.capture = () => (store.put(), capture());
+  await site.start().maybeSave();
+  assertMatch(JSON.stringify(site.events), /backup_failed.*It ends early/);
 });

@@ -453,3 +453,22 @@ Deno.test(
     assertStringIncludes(await lab.refusalOf([lab.one]), "is a directory: Set --backup-dir");
   }),
 );
+
+Deno.test(
+  "a member that restarts while it heals beside its lost self keeps its directory",
+  inLab(async (lab) => {
+    const settings = { ...IN_BUCKET, RESTORE: await lab.found(lab.trio, IN_BUCKET) };
+    const box = lab.trio[2];
+    wipeAll(lab);
+    await lab.run(lab.trio, settings);
+    box.wipe();
+    lab.startAll([box], settings, { list: lab.trio });
+    lab.world.onStep = () => box.node !== null && box.kill();
+    await lab.until(() => box.files.includes("incarnation") && box.node === null);
+    await lab.world.sleep(500);
+    lab.world.onStep = () => {};
+    lab.startAll([box], settings, { list: lab.trio });
+    await lab.untilServing([box]);
+    assertEquals(hasMovedFiles(lab), false);
+  }),
+);
