@@ -30,7 +30,10 @@ const DURABLE_POLL_MS = 50;
 export interface LogSource {
   readonly host: Host;
   readonly clusterId: string;
-  readonly replica: Pick<Replica<unknown>, "role" | "capture" | "durableIndex" | "status">;
+  readonly replica: Pick<
+    Replica<unknown>,
+    "role" | "capture" | "durableIndex" | "appliedTimeMs" | "status"
+  >;
   readonly store: Pick<Storage, "readEntries">;
   readonly machine: {
     readonly revision: number;

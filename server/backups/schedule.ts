@@ -30,8 +30,6 @@ export interface BackedUpNode extends LogSource, RetainingNode {
   readonly machine: BackedUpStateMachine & LogSource["machine"];
   /** Returns the date, by which an operator will choose a moment. */
   readonly dateMs: () => number;
-  /** Returns when a revision was written, if the machine knows that. */
-  readonly dateOfRevision?: (revision: number) => number | undefined;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
@@ -292,14 +290,14 @@ export class ScheduledBackups {
   }
 
   async #saveIfStillDue(): Promise<boolean> {
-    const { dateMs, dateOfRevision } = this.#options;
+    const { dateMs, replica } = this.#options;
     const startMs = dateMs();
     const view = await this.#capture();
     using _ = view.slices.view;
     // The node has caught up now, so it may recognize an existing backup as that of this interval.
     if (!this.#isDue) return false;
     // A slow node may lack what was written during its read, so its state must not get a later date.
-    const currentAtMs = Math.max(startMs, Math.ceil(dateOfRevision?.(view.revision) ?? Infinity));
+    const currentAtMs = Math.max(startMs, Math.ceil(replica.appliedTimeMs));
     await this.#save(view, Math.min(currentAtMs, dateMs()));
     return true;
   }
@@ -309,10 +307,15 @@ export class ScheduledBackups {
     // The schedule may have written one while this call waited for it.
     const end = await this.#listAll();
     if (end !== null && end.index > (this.follower.end?.index ?? 0)) return end;
-    const view = this.#options.captureOwn();
+    const { captureOwn, replica, dateMs, skewMs } = this.#options;
+    const view = captureOwn();
     if (view === null) return null;
     using _ = view.slices.view;
-    return await this.#save(view, this.#options.dateMs());
+    const isCurrent = replica.role === "leader" && view.point.last.term === replica.status().term;
+    if (isCurrent) return await this.#save(view, dateMs());
+    // A former or a very new leader may lack later writes, so its last entry gives the date.
+    if (replica.appliedTimeMs === 0) return null;
+    return await this.#save(view, Math.min(Math.ceil(replica.appliedTimeMs + skewMs()), dateMs()));
   }
 
   async #save(

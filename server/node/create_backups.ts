@@ -1,6 +1,5 @@
 // Connects the backups to the state, the log and the data directory of a node.
 
-import { KvStateMachine } from "@raftkv/core/kv";
 import { ownDateUnlessOutvotedMs } from "../auth/majority_date.ts";
 import { dataDirectoryNeedsOf } from "../backups/disk_space.ts";
 import { NodeBackups } from "../backups/node_backups.ts";
@@ -40,8 +39,6 @@ export function createScheduledBackups<Result>(
       return captured && { ...captured, revision: machine.revision, storeId: machine.storeId };
     },
     dateMs,
-    dateOfRevision: (revision) =>
-      machine instanceof KvStateMachine ? machine.times.timeOf(revision) : undefined,
     isQuiet: replicated.isQuiet,
     mayChange: replicated.mayChange,
     skewMs: () => dateMs() - replicated.now(host.clock).wallMs,

@@ -114,6 +114,7 @@ export class BackupSite extends TemporaryDirectory {
         role: nodeId === "n1" ? "leader" : "follower",
         capture: () => ({ point: store.point, slices: [] }),
         durableIndex: 0 as LogIndex,
+        appliedTimeMs: 0,
         status: unused,
       },
       store: { readEntries: unused },

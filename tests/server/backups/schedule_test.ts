@@ -212,7 +212,7 @@ Deno.test("a backup after a slow read is dated by its last write, or by the star
       ...node,
       target: new DirectoryTarget(site.directory, node.host),
       signal: new AbortController().signal,
-      dateOfRevision: () => startMs + writtenMs,
+      replica: { ...node.replica, appliedTimeMs: startMs + writtenMs },
       admin: {
         capture(options) {
           // The first read only confirms the store.
