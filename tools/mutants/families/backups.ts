@@ -128,8 +128,8 @@ export const BACKUPS: readonly Mutant[] = [
     row: "own 679",
     bug: "a restore moves the old files aside before it has verified the new state",
     file: "server/node/restore/restore.ts",
-    anchor: "const report = progressReporter(this.#start);",
-    replacement: "const report = progressReporter(this.#start);\n    await this.#moveAside();",
+    anchor: "const [, newest] = newestOf(offers);",
+    replacement: "const [, newest] = newestOf(offers);\n    await this.#moveAside();",
     killer: namedTest("server/restore/rules_test.ts", "a restore keeps the old files whole"),
   },
   {
