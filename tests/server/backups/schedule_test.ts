@@ -237,3 +237,32 @@ Deno.test("a node that restarts behind its latest backup still reports the damag
   await site.start().maybeSave();
   assertMatch(JSON.stringify(site.events), /backup_failed.*It ends early/);
 });
+
+Deno.test("a former or a very new leader dates its own state by its last entry", async () => {
+  const cases = [["leader", 1, 0], ["leader", 2, -9_000], ["follower", 1, -9_000]] as const;
+  for (const [role, term, expectedMs] of cases) {
+    using site = new BackupSite();
+    const node = site.node();
+    const nowMs = site.clock.dateMs();
+    const view = await site.store.capture();
+    const point = { ...view.point, history: { sinceMs: 0, terms: [] } };
+    const replica = {
+      ...node.replica,
+      appliedTimeMs: nowMs - 9_000,
+      capture: () => ({ point, slices: [] }),
+      status: () => ({ term }) as ReturnType<typeof node.replica.status>,
+    };
+    const { follower } = new ScheduledBackups({
+      ...node,
+      replica,
+      target: new DirectoryTarget(site.directory, node.host),
+      signal: new AbortController().signal,
+      captureOwn: () => view,
+      skewMs: () => 0,
+    });
+    follower.review();
+    replica.role = role;
+    await follower.settled;
+    assertEquals((await listScheduled(site.directory))[0]?.takenAtMs, nowMs + expectedMs, role);
+  }
+});
