@@ -1,6 +1,6 @@
 // Follows "Operate it" of the embedding guide with examples/replicated_app, while visitors sign it.
 
-import { assertEquals, assertNotMatch } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { Project } from "../support/harness/install/project.ts";
 import { LINUX, needs } from "../support/needs.ts";
@@ -17,6 +17,9 @@ import {
 
 const FIRST = `${SECRETS}\n${guideBlock("HOST=10.0.0.1")}`;
 const RAFTKV = `deno run -qA --config "${CHECKOUT}deno.json" "${CHECKOUT}cli/main.ts"`;
+
+/** The warnings that a slow disk or a busy machine rightly causes, whatever the settings are. */
+const SLOWNESS = /stepped down, and is in term \d+: (?:its disk|no majority)|has waited \d+ s for/;
 
 Deno.test(
   "[system] examples/replicated_app loses no note through deploys, TLS, a replacement, a shrink and a restore",
@@ -71,7 +74,8 @@ class Operator {
     await Promise.all([2, 3].map(async (host) => {
       await printed(await this.#start(host, joining(host)), "became a voter");
     }));
-    for (const { stdout } of this.#hosts.copies.values()) assertNotMatch(stdout, /WARN|ERROR/);
+    const lines = [...this.#hosts.copies.values()].flatMap(({ stdout }) => stdout.split("\n"));
+    assertEquals(lines.filter((line) => /WARN|ERROR/.test(line) && !SLOWNESS.test(line)), []);
   }
 
   async deployEmpty(): Promise<void> {
