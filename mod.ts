@@ -55,6 +55,7 @@ export {
   CommandRefused,
   type DefinedStateMachine,
   defineStateMachine,
+  deriveCa,
   type EmbeddedDenoKv,
   type EmbeddedDenoKvOptions,
   type EmbeddedKv,

@@ -56,6 +56,7 @@ const COMMAND_LOADERS_BY_GROUP: Readonly<Record<string, Readonly<Record<string, 
     role: async () => (await import("./commands/role.ts")).roleCommand,
     token: async () => (await import("./commands/token.ts")).tokenCommand,
     audit: async () => (await import("./commands/audit.ts")).auditCommand,
+    ca: async () => (await import("./commands/ca.ts")).caCommand,
     certs: async () => (await import("./commands/certs.ts")).certsCommand,
   },
   "Running nodes": {

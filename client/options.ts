@@ -36,6 +36,7 @@ export interface ConnectOptions<Token extends TokenSource = string> {
   readonly token?: Token | undefined;
   /**
    * Certificates for `https` endpoints, in Deno and Node. The runtime's defaults apply if not given.
+   * With `ca`, an `http` endpoint beyond loopback is an error.
    */
   readonly tls?: TlsOptions;
   /** Milliseconds for a request with all its retries; 10,000 if not given. */
@@ -99,7 +100,13 @@ const CONNECT_OPTIONS: OptionNames<ConnectOptions> = {
 };
 
 /** The options that only an embedded node and the command line pass to a client. */
-const INTERNAL_CONNECT_OPTIONS = { direct: true, inOrder: true, alarms: true, lookups: true };
+const INTERNAL_CONNECT_OPTIONS = {
+  direct: true,
+  inOrder: true,
+  alarms: true,
+  lookups: true,
+  hasCa: true,
+};
 
 /**
  * Checks the names of the options with which a client is opened.

@@ -13,7 +13,7 @@ import { Requester, type RequesterContext } from "./request/requester.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import { createClientTransport } from "./runtime/transport.ts";
 import { systemTimers, type Timers } from "./time/timers.ts";
-import { keepsTls } from "./wire/endpoint_url.ts";
+import { keepsTls, refuseClearText } from "./wire/endpoint_url.ts";
 
 /** The components that every kind of client needs to reach a cluster, from {@linkcode createRequestStack}. */
 interface ClientRequestStack {
@@ -31,6 +31,7 @@ interface ClientRequestStack {
  * Creates the parts of a client. They connect at the first request.
  *
  * @param options `direct`, `inOrder` and `alarms` are internal: only an embedded node passes them.
+ *   The command line passes `hasCa`, since its own `fetch` has the certificates.
  * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
  */
 export function createRequestStack(
@@ -38,6 +39,7 @@ export function createRequestStack(
     readonly direct?: DirectChannel;
     readonly inOrder?: WriteOrderingHook;
     readonly alarms?: Timers;
+    readonly hasCa?: boolean;
   },
   { needsFetch, ...own }:
     & Pick<RequesterContext, "closed" | "attemptStepMs">
@@ -47,6 +49,8 @@ export function createRequestStack(
   const timers = options.timers ?? systemTimers;
   const endpoints = new EndpointPicker(options.endpoints, random);
   const given = endpoints.urls;
+  const { hasCa = options.tls?.ca !== undefined } = options;
+  if (hasCa) refuseClearText(given);
   const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
   const token = new AccessToken(options.token, timers);
   const reporter = createRetryErrorReporter(timers, options.onError);
@@ -72,7 +76,7 @@ export function createRequestStack(
   const discovery: Discovery = new Discovery({
     ...shared,
     isLearning,
-    mayReach: (url) => keepsTls(given, url) && transport.mayReach(url),
+    mayReach: (url) => keepsTls(given, url, { hasCa }) && transport.mayReach(url),
   });
   const context = { ...shared, ...reporter, random, discovery, timeoutMs, token, inOrder, alarms };
   return {

@@ -8,7 +8,7 @@ x-node: &node
   command: [serve, --stay]
   restart: unless-stopped
   depends_on:
-    distribute:
+    secrets:
       condition: service_completed_successfully
 
 x-environment: &environment
@@ -28,12 +28,10 @@ x-environment: &environment
   RAFTKV_MEMORY_SHARE: 1/3
   RAFTKV_SECRET_FILE: /raftkv/secret/secret
   RAFTKV_ROOT_TOKEN_FILE: /raftkv/secret/root.token
-  RAFTKV_TLS_CA: /raftkv/secret/ca.crt
-  RAFTKV_TLS_CERT: /raftkv/secret/node.pem
-  RAFTKV_TLS_KEY: /raftkv/secret/node.pem
+  # The name by which other machines know this one, such as kv.example.com.
+  RAFTKV_TLS_HOSTS: localhost
   # For the command line in a container.
   RAFTKV_ENDPOINTS: https://n1:8001,https://n2:8002,https://n3:8003
-  RAFTKV_CACERT: /raftkv/secret/ca.crt
   RAFTKV_TOKEN_FILE: /raftkv/secret/root.token
 
 services:
@@ -44,7 +42,7 @@ services:
       RAFTKV_ID: n1
       RAFTKV_LISTEN: 0.0.0.0:8001
     ports: ["0.0.0.0:8001:8001"]
-    volumes: ["n1:/raftkv/data", "backups:/raftkv/backups", "n1-secret:/raftkv/secret:ro"]
+    volumes: ["n1:/raftkv/data", "backups:/raftkv/backups", "pki:/raftkv/secret:ro"]
 
   n2:
     <<: *node
@@ -53,7 +51,7 @@ services:
       RAFTKV_ID: n2
       RAFTKV_LISTEN: 0.0.0.0:8002
     ports: ["0.0.0.0:8002:8002"]
-    volumes: ["n2:/raftkv/data", "backups:/raftkv/backups", "n2-secret:/raftkv/secret:ro"]
+    volumes: ["n2:/raftkv/data", "backups:/raftkv/backups", "pki:/raftkv/secret:ro"]
 
   n3:
     <<: *node
@@ -62,37 +60,22 @@ services:
       RAFTKV_ID: n3
       RAFTKV_LISTEN: 0.0.0.0:8003
     ports: ["0.0.0.0:8003:8003"]
-    volumes: ["n3:/raftkv/data", "backups:/raftkv/backups", "n3-secret:/raftkv/secret:ro"]
+    volumes: ["n3:/raftkv/data", "backups:/raftkv/backups", "pki:/raftkv/secret:ro"]
 
-  # Makes authority, secret and root token once, and new certificates at each start.
-  certs:
+  # Makes the cluster secret and the root token, unless they exist, and ends.
+  secrets:
     build: ..
     volumes: ["pki:/raftkv/secret"]
-    # Add the name by which other machines know this one: "n1=n1,kv.example.com".
-    command: [certs, /raftkv/secret, --renew, "n1=n1", "n2=n2", "n3=n3"]
-
-  # Gives each node its own files, so that none sees the key of the authority or of another node.
-  distribute:
-    build: ..
-    user: "0:0"
-    depends_on:
-      certs:
-        condition: service_completed_successfully
-    volumes: ["pki:/raftkv/secret:ro", "n1-secret:/n1", "n2-secret:/n2", "n3-secret:/n3"]
     entrypoint: [deno, eval]
     command:
       - |
-          const read = (name) => Deno.readTextFileSync("/raftkv/secret/" + name);
-          for (const node of ["n1", "n2", "n3"]) {
-            Deno.chdir("/" + node);
-            for (const name of ["ca.crt", "secret", "root.token", "node.pem"]) {
-              const text = name === "node.pem" ? read(node + ".crt") + read(node + ".key") : read(name);
-              Deno.writeTextFileSync("new", text, { mode: 0o600 });
-              Deno.chownSync("new", 65532, 65532);
-              using file = Deno.openSync("new");
-              file.syncSync();
-              Deno.renameSync("new", name);
-            }
+          const options = { read: true, append: true, create: true, mode: 0o600 };
+          for (const name of ["secret", "root.token"]) {
+            using file = Deno.openSync("/raftkv/secret/" + name, options);
+            if (file.statSync().size > 0) continue;
+            const text = crypto.getRandomValues(new Uint8Array(32)).toHex();
+            file.writeSync(new TextEncoder().encode(text));
+            file.syncSync();
           }
 
 volumes:
@@ -100,7 +83,4 @@ volumes:
   n2:
   n3:
   backups:
-  n1-secret:
-  n2-secret:
-  n3-secret:
   pki:

@@ -72,14 +72,11 @@ spec:
             - { name: RAFTKV_BACKUP_DIR, value: /raftkv/backups/node }
             - { name: RAFTKV_SECRET_FILE, value: /raftkv/secret/secret }
             - { name: RAFTKV_ROOT_TOKEN_FILE, value: /raftkv/secret/root.token }
-            - { name: RAFTKV_TLS_CA, value: /raftkv/secret/ca.crt }
-            - { name: RAFTKV_TLS_CERT, value: /raftkv/secret/node.crt }
-            - { name: RAFTKV_TLS_KEY, value: /raftkv/secret/node.key }
+            - { name: RAFTKV_TLS_HOSTS, value: kv.raftkv.svc }
             # The quota follows this. Keep it equal to the requested memory, which no cgroup shows.
             - { name: RAFTKV_MEMORY_BYTES, value: "1073741824" }
             # For the command line in a pod.
             - { name: RAFTKV_ENDPOINTS, value: $(RAFTKV_ADVERTISE) }
-            - { name: RAFTKV_CACERT, value: /raftkv/secret/ca.crt }
             - { name: RAFTKV_TOKEN_FILE, value: /raftkv/secret/root.token }
           ports: [{ name: https, containerPort: 8001 }]
           # No startup or liveness probe: the port is closed while a node reads its data, and while

@@ -6,7 +6,7 @@
 //     curl localhost:8080/accounts/ann
 //
 // A member of a cluster also takes `DATA`, `ID`, `LISTEN`, `SECRET`, and `MEMBERS` as
-// `n1=http://10.0.0.1:8001,n2=…`. It heals after the loss of its directory.
+// `n1=https://10.0.0.1:8001,n2=…`. It heals after the loss of its directory.
 
 import { ApiError, CommandRefused, defineStateMachine, RaftKV } from "@raftkv/raftkv";
 

@@ -66,7 +66,7 @@ export {
 export type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
 export type { NodeIdentity } from "@raftkv/storage";
 export { recoveredMembers } from "./node/recovered_state.ts";
-export type { TlsMode } from "./config/security.ts";
+export { derivedTlsOf, type TlsMode } from "./config/tls_settings.ts";
 export { timingOf } from "./config/timing.ts";
 export { repeat, sleep } from "./host/clock.ts";
 export { systemHost } from "./host/system_host.ts";

@@ -16,6 +16,7 @@ export {
   StoreFailedError,
   UnsupportedFormatError,
 } from "./errors.ts";
+export { hasRunWithoutDerivedCa, writeHasDerivedCa } from "./directory/derived_ca_marker.ts";
 export { readFence, writeFence } from "./directory/fence_marker.ts";
 export { openIncarnation } from "./directory/incarnation.ts";
 export { readJoining, writeJoining } from "./directory/join_marker.ts";

@@ -8,7 +8,7 @@ import { UsageError } from "../failures.ts";
 /** Writes certificates, a secret and a root token. */
 export const certsCommand: Command = defineCommand({
   name: "certs",
-  summary: "Create certificates, a secret and a root token for a cluster",
+  summary: "Create your own CA, and certificate files for nodes and clients",
   usage: "DIR [NAME=HOSTS…]",
   arity: [1, Infinity],
   flags: [
@@ -17,6 +17,7 @@ export const certsCommand: Command = defineCommand({
     { name: "renew", summary: "replace the keys and certificates of these nodes and clients" },
   ],
   details: [
+    "Nodes need these files only if they are not to derive certificates from their secret.",
     "DIR gets a CA (ca.crt, ca.key), the secret of the cluster (secret), a root " +
     "token (root.token), and NAME.crt and NAME.key for each node and client. HOSTS are the names " +
     "and addresses of a node, separated by commas; localhost is always among them. Without a name, " +

@@ -4,6 +4,7 @@ import { describeOnset, type Finding } from "@raftkv/core/api/findings";
 import { describeStore } from "@raftkv/core/identity";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { endpointsOf, requestEach, userGivenEndpoints } from "../connect/connection.ts";
+import { hasCaFile } from "../connect/credentials.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import type { Style } from "../terminal/style.ts";
@@ -61,6 +62,7 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
   const responses = await survey(
     endpointsOf(invocation),
     (urls, request) => requestEach(invocation, request, { urls }),
+    { hasCa: hasCaFile(invocation) },
   );
   const isDefault = userGivenEndpoints(invocation).length === 0;
   const { nodes, findings } = buildHealthReport(

@@ -44,7 +44,7 @@ export const memberCommand: Command = {
         "member yet. It starts as a learner and becomes a voter when it has caught up.",
       ],
       examples: [{
-        line: "raftkv member add http://10.0.0.4:8001 --wait",
+        line: "raftkv member add https://10.0.0.4:8001 --wait",
         meaning: "Add a fourth node and wait until it votes",
       }],
       run: add,
@@ -81,7 +81,7 @@ export const memberCommand: Command = {
         "lost the disk. A learner is removed at once, and the new node stays a learner.",
       ],
       examples: [{
-        line: "raftkv member replace n2 http://10.0.0.5:8001",
+        line: "raftkv member replace n2 https://10.0.0.5:8001",
         meaning: "Replace n2 with a new node",
       }],
       run: replace,

@@ -35,6 +35,9 @@ export const serveCommand: Command = defineCommand({
     "users can read the arguments of a process.",
     "A node that other machines can reach also requires tokens. Give it a root token, in " +
     "RAFTKV_ROOT_TOKEN or with --root-token-file, or let anyone in with --allow-unauthenticated.",
+    "Such a node also requires TLS, unless you set --tls-mode off. Without --tls-cert, it derives " +
+    "its certificate from the secret, which then needs 32 characters. raftkv ca prints the CA " +
+    "for clients.",
   ],
   examples: [
     {
@@ -43,16 +46,16 @@ export const serveCommand: Command = defineCommand({
     },
     {
       line: "raftkv serve --id n1 --listen 10.0.0.1:8001 --data /var/lib/raftkv " +
-        "--cluster n1=http://10.0.0.1:8001,n2=http://10.0.0.2:8001,n3=http://10.0.0.3:8001",
+        "--cluster n1=https://10.0.0.1:8001,n2=https://10.0.0.2:8001,n3=https://10.0.0.3:8001",
       meaning: "Run a member of a cluster of three hosts",
     },
     {
       line:
-        "raftkv serve --join http://10.0.0.1:8001 --listen 10.0.0.4:8001 --data /var/lib/raftkv",
+        "raftkv serve --join https://10.0.0.1:8001 --listen 10.0.0.4:8001 --data /var/lib/raftkv",
       meaning: "Add this host to that cluster",
     },
     {
-      line: "raftkv serve --join http://10.0.0.1:8001 --replaces n2 --listen 10.0.0.2:8001",
+      line: "raftkv serve --join https://10.0.0.1:8001 --replaces n2 --listen 10.0.0.2:8001",
       meaning: "Replace n2, whose disk is lost",
     },
   ],

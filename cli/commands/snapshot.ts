@@ -125,7 +125,7 @@ export const snapshotCommand: Command = {
         MOMENT_FLAG,
         { name: "data", value: "DIR", summary: "data directory to create; must be empty or new" },
         { name: "id", value: "ID", summary: "id of this member in the new cluster" },
-        { name: "cluster", value: "LIST", summary: "all members, as in n1=http://10.0.0.1:8001" },
+        { name: "cluster", value: "LIST", summary: "all members, as in n1=https://10.0.0.1:8001" },
         {
           name: "cluster-name",
           value: "NAME",
@@ -155,7 +155,7 @@ export const snapshotCommand: Command = {
       ],
       examples: [{
         line: "raftkv snapshot restore monday.backup --data /var/lib/raftkv --id n1 " +
-          "--cluster n1=http://10.0.0.1:8001,n2=http://10.0.0.2:8001,n3=http://10.0.0.3:8001",
+          "--cluster n1=https://10.0.0.1:8001,n2=https://10.0.0.2:8001,n3=https://10.0.0.3:8001",
         meaning: "Create the data directory of n1; do the same for n2 and n3 on their hosts",
       }],
       run: async (invocation, path) =>

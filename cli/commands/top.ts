@@ -1,11 +1,15 @@
 // `raftkv top`: shows which clients cause the load.
 
 import { type ConnectedClient, KvError } from "@raftkv/client";
-import { keepsTls } from "@raftkv/client/runtime";
 import type { MemberJson, ResponseOf, TypeOf } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { type NodeResult, requestEach, userGivenEndpoints } from "../connect/connection.ts";
+import {
+  mayFollow,
+  type NodeResult,
+  requestEach,
+  userGivenEndpoints,
+} from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
 import type { Style } from "../terminal/style.ts";
@@ -72,7 +76,7 @@ async function askNodes(invocation: Invocation): Promise<readonly NodeResult<Cou
   const endpoints = given.map(({ endpoint }) => endpoint);
   const urls = new Set(
     membersWithoutCounts(given).map(({ url }) => url)
-      .filter((url) => /^https?:/.test(url) && keepsTls(endpoints, url)),
+      .filter((url) => /^https?:/.test(url) && mayFollow(invocation, url)),
   );
   for (const endpoint of endpoints) urls.delete(endpoint.replace(/\/$/, ""));
   return [...given, ...await requestEach(invocation, fetchLoadsAndMembers, { urls: [...urls] })];

@@ -42,6 +42,7 @@ export function clientTransport(
   host: ClientTransportOptions,
 ): Required<Pick<ConnectOptions, "fetch" | "fetchOnce" | "webSocket" | "onClose" | "token">> & {
   readonly lookups: DnsLookupTracker;
+  readonly hasCa: boolean;
 } {
   const connections = new HttpClientsByOrigin(host.tls);
   const fetchDirectly = (url: string, init: RequestInit) =>
@@ -92,6 +93,7 @@ export function clientTransport(
     fetchOnce: withoutFetchResends(send),
     webSocket: denoSocketOpener(host.tls, (url) => connections.to(url)),
     lookups: fetchDnsTracker,
+    hasCa: host.hasCa === true,
     onClose: () => Promise.resolve(connections.close()),
   };
 }
@@ -182,7 +184,7 @@ function causeTextOf(error: unknown): string {
 }
 
 function tlsHint(error: unknown): string {
-  return explainTlsFailure(causeTextOf(error), "--cacert") ?? "";
+  return explainTlsFailure(causeTextOf(error), "command") ?? "";
 }
 
 function isConnectionRefused(error: unknown): boolean {

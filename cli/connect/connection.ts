@@ -7,12 +7,20 @@ import {
   KvError,
   type TokenSource,
 } from "@raftkv/client";
+import { keepsTls, refuseClearText } from "@raftkv/client/runtime";
+import { isLoopbackUrl } from "@raftkv/core/api/address";
 import { clientTransport } from "./client_transport.ts";
 import type { Invocation } from "../command.ts";
 import { UsageError, withTypeErrorsAsUsage } from "../failures.ts";
 import { proxyHint } from "./proxies.ts";
 import { describeMsAsSeconds, parseDurationMsFlag } from "../parse/units.ts";
-import { credentialsOf, hasCertificates, tokenOrFileRereader } from "./credentials.ts";
+import {
+  credentialsOf,
+  hasCaFile,
+  hasCertificates,
+  hasToken,
+  tokenOrFileRereader,
+} from "./credentials.ts";
 import { printable } from "../terminal/printable.ts";
 
 /** The addresses of `raftkv cluster`. */
@@ -32,12 +40,24 @@ const TIMEOUT_MS_BULK = 30_000;
 
 /**
  * Returns the URLs of `--endpoints` and `--node`, else of `RAFTKV_ENDPOINTS`, else of a cluster on
- * this machine. A URL without a scheme, such as `localhost:8001`, gets `http`, or with certificates
- * `https`.
+ * this machine. An address without a scheme, such as `localhost:8001`, gets `http`. It gets `https` with
+ * certificates, or if a token would cross the network.
+ *
+ * @throws {UsageError} if the command has a CA, and an `http` URL beyond loopback
  */
 export function endpointsOf(invocation: Invocation): readonly string[] {
-  const urls = userGivenEndpoints(invocation);
-  return (urls.length > 0 ? urls : ENDPOINTS_DEFAULT).map((url) => withScheme(invocation, url));
+  const given = userGivenEndpoints(invocation);
+  const urls = (given.length > 0 ? given : ENDPOINTS_DEFAULT).map((address) => {
+    const isRemote = !isLoopbackUrl(URL.parse(`http://${address}`) ?? { hostname: "" });
+    return withScheme(address, hasCertificates(invocation) || (isRemote && hasToken(invocation)));
+  });
+  if (hasCaFile(invocation)) withTypeErrorsAsUsage(() => refuseClearText(urls));
+  return urls;
+}
+
+/** Whether a command may send its token to a URL that a node has named. */
+export function mayFollow(invocation: Invocation, url: string): boolean {
+  return keepsTls(endpointsOf(invocation), url, { hasCa: hasCaFile(invocation) });
 }
 
 /** Returns the addresses that the user has named; none if the default applies. */
@@ -49,15 +69,15 @@ export function userGivenEndpoints({ flags, context }: Invocation): readonly str
     .filter((url) => url !== "");
 }
 
-/** Returns an address as a URL: `http` if it has no scheme, or with certificates `https`. */
-export function withScheme(invocation: Invocation, address: string): string {
+/** Returns an address as a URL: if it has no scheme, with `https` or `http`. */
+export function withScheme(address: string, isSecure: boolean): string {
   if (address.includes("://")) return address;
   // A URL would take the number for an IPv4 address.
   if (/^:?\d+$/.test(address)) {
     const example = `localhost:${address.replace(":", "")}`;
     throw new UsageError(`Cannot use "${address}" as a node: Name its host too, as in ${example}`);
   }
-  return `${hasCertificates(invocation) ? "https" : "http"}://${address}`;
+  return `${isSecure ? "https" : "http"}://${address}`;
 }
 
 /**
@@ -163,7 +183,7 @@ export function connectOptionsOf(
   const { isLong = false, isBulk = false, isInOrder, onError } = options;
   const { endpoints = endpointsOf(invocation) } = options;
   const timeoutMs = timeoutMsOf(invocation, { isBulk });
-  const credentials = credentialsOf(invocation);
+  const credentials = credentialsOf(invocation, endpoints);
   return {
     endpoints,
     timeoutMs,

@@ -2,7 +2,8 @@
 
 import type { TlsOptions, TokenSource } from "@raftkv/client";
 import { variableOf } from "@raftkv/core/api/setting-names";
-import { readCertificates, readChain, readToken } from "@raftkv/server/credentials";
+import { readCertificates, readChain, readSecrets, readToken } from "@raftkv/server/credentials";
+import { deriveCaOfSecrets, hasCa } from "@raftkv/server/derived-ca";
 import type { CommonOptionName, Invocation } from "../command.ts";
 import { reasonOf, UsageError } from "../failures.ts";
 
@@ -10,18 +11,60 @@ import { reasonOf, UsageError } from "../failures.ts";
 export interface ClientCredentials {
   readonly token?: string | undefined;
   readonly tls?: TlsOptions | undefined;
+  /** Whether the user has given the CA, and so expects TLS. */
+  readonly hasCa?: boolean;
 }
 
 /**
- * Reads the token and the certificates that the command's flags and variables name.
+ * Reads the token and the certificates that the command's flags and variables name. Without a CA file,
+ * `https` endpoints get the CA of the cluster secret, if the environment has that.
  *
  * @throws {UsageError} if a file cannot be used
  */
-export function credentialsOf(invocation: Invocation): ClientCredentials {
-  return withUsageErrors(() => ({
-    token: tokenOf(invocation),
-    tls: readTlsOptions(invocation, TLS_FLAG_NAMES),
-  }));
+export function credentialsOf(
+  invocation: Invocation,
+  endpoints: readonly string[],
+): ClientCredentials {
+  return withUsageErrors(() => {
+    const token = tokenOf(invocation);
+    const tls = readTlsOptions(invocation, TLS_FLAG_NAMES);
+    if (tls?.ca !== undefined) return { token, tls, hasCa: true };
+    const ca = endpoints.some((url) => /^https:/i.test(url)) ? implicitCaOf(invocation) : null;
+    return { token, tls: ca === null ? tls : { ...tls, ca } };
+  });
+}
+
+/**
+ * Returns the CAs of the cluster secret, from `--secret-file` or the environment.
+ *
+ * @throws {UsageError} if there is no secret, or it has no CA
+ */
+export function caOfClusterSecret(invocation: Invocation<never, "secret-file">): string {
+  return withUsageErrors(() => {
+    const { secrets, source } = clusterSecretsOf(invocation);
+    if (secrets.length > 0) return deriveCaOfSecrets(secrets, source);
+    throw new Error("No cluster secret is given: Use --secret-file, or set RAFTKV_SECRET");
+  });
+}
+
+/** The CAs by their secrets, since a command may open a client for each node. */
+const implicitCas = new Map<string, string>();
+
+/** Returns the CA that a node with this environment derives; null if it derives none. */
+function implicitCaOf(invocation: Invocation): string | null {
+  const { context } = invocation;
+  if (context.env("RAFTKV_TLS_CERT") || context.env("RAFTKV_TLS_MODE") === "off") return null;
+  const { secrets, source } = clusterSecretsOf(invocation);
+  if (!hasCa(secrets[0] ?? "")) return null;
+  return implicitCas.getOrInsertComputed(`${secrets}`, () => deriveCaOfSecrets(secrets, source));
+}
+
+function clusterSecretsOf(invocation: Invocation<never, never>) {
+  const file = fileFromFlagOrEnv(invocation as Invocation<never, "secret-file">, "secret-file");
+  if (file !== null) return { secrets: readSecrets(file), source: file.source };
+  const source = variableOf("secret");
+  const secret = invocation.context.env(source);
+  return { secrets: secret ? [secret] : [], source };
 }
 
 /**
@@ -79,8 +122,17 @@ export function credentialPathsOf(invocation: Invocation): string[] {
 
 /** Whether a command has certificates, so that an endpoint without a scheme means `https`. */
 export function hasCertificates(invocation: Invocation): boolean {
-  return (fileFromFlagOrEnv(invocation, "cacert") ??
-    fileFromFlagOrEnv(invocation, "client-cert")) !== null;
+  return hasCaFile(invocation) || fileFromFlagOrEnv(invocation, "client-cert") !== null;
+}
+
+/** Whether the user has given a command a CA. */
+export function hasCaFile(invocation: Invocation): boolean {
+  return fileFromFlagOrEnv(invocation, "cacert") !== null;
+}
+
+/** Whether a command has a token. */
+export function hasToken(invocation: Invocation): boolean {
+  return tokenFromEnvironment(invocation) !== "" || tokenFileOf(invocation) !== null;
 }
 
 /**

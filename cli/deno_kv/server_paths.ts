@@ -43,7 +43,7 @@ export class KvConnectServerTransport implements KvConnectTransport {
     }
     this.#timeoutMs = parseDurationMsFlag(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
     this.#signal = signal;
-    const ca = credentialsOf(invocation).tls?.ca;
+    const ca = credentialsOf(invocation, []).tls?.ca;
     this.#connections = new HttpClientsByOrigin(ca === undefined ? undefined : { ca });
   }
 

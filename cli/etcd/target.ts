@@ -26,13 +26,14 @@ export class EtcdTarget implements Disposable {
   #current = 0;
 
   constructor(invocation: Invocation, limits: CallTimeoutAndSignal) {
+    const endpoints = endpointsOf(invocation);
     // Ctrl-C must not abort a write that is in flight, because its outcome would then be unknown.
     const options = {
-      ...credentialsOf(invocation),
+      ...credentialsOf(invocation, endpoints),
       ...limits,
       signal: new AbortController().signal,
     };
-    this.#clients = endpointsOf(invocation).map((url) => new EtcdClient(url, options));
+    this.#clients = endpoints.map((url) => new EtcdClient(url, options));
     this.#limits = limits;
   }
 

@@ -222,7 +222,11 @@ function failureReportOfKvError({ code, message, retryable, outcome }: KvError):
     return { ...report, exitCode: EXIT.failed, hint };
   }
   if (code === "tls_required") {
-    return { ...report, exitCode: EXIT.failed, hint: "specify the CA certificate with --cacert" };
+    return {
+      ...report,
+      exitCode: EXIT.failed,
+      hint: "specify the CA certificate with --cacert; raftkv ca prints it",
+    };
   }
   const isRefused = code === "timeout" && mentionsConnectionRefused(message);
   return {

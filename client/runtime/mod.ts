@@ -6,7 +6,7 @@
 
 export type { DnsLookupTracker } from "../connection/lookups.ts";
 export { systemTimers } from "../time/timers.ts";
-export { keepsTls } from "../wire/endpoint_url.ts";
+export { keepsTls, refuseClearText } from "../wire/endpoint_url.ts";
 export { unrefRuntimeTimer } from "./idle_sockets.ts";
 export { denoSocketOpener, isTestRun, withoutFetchResends } from "./deno.ts";
 export { fetchDnsTracker } from "./deno_lookups.ts";

@@ -1,5 +1,7 @@
 // The base URLs of nodes.
 
+import { isLoopbackUrl } from "@raftkv/core/api/address";
+
 /**
  * Converts the text of an endpoint into a base URL without a trailing slash.
  *
@@ -23,11 +25,34 @@ export function tryParseEndpoint(text: string): string | null {
   return (url.origin + url.pathname).replace(/([^/])\/+$/, "$1");
 }
 
+/** Whether a request to a URL would cross the network in clear text. */
+function isClearText(url: string): boolean {
+  return tryParseEndpoint(url)?.startsWith("http:") === true && !isLoopbackUrl(new URL(url));
+}
+
 /**
- * Whether a program that was given `endpoints` may use a URL that a server names. If all of them are
- * `https`, the URL must be too, or the token and the data would travel in clear text.
+ * Checks the endpoints of a program that has given a CA, and so expects TLS. A node's refusal would come
+ * after the token.
+ *
+ * @throws {TypeError} if one is an `http` URL beyond loopback
  */
-export function keepsTls(endpoints: readonly string[], url: string): boolean {
+export function refuseClearText(endpoints: readonly string[]): void {
+  const plain = endpoints.find(isClearText);
+  if (plain === undefined) return;
+  throw new TypeError(
+    `Cannot use endpoint "${plain}" with a CA certificate: Use https, or give no CA for plain text`,
+  );
+}
+
+/**
+ * Whether a program may use a URL that a server names. If all its `endpoints` are `https`, the URL must
+ * be too, or the token and the data would travel in clear text. With a CA, it must be so beyond loopback.
+ */
+export function keepsTls(
+  endpoints: readonly string[],
+  url: string,
+  { hasCa = false }: { readonly hasCa?: boolean } = {},
+): boolean {
   const isHttps = (each: string) => /^\s*https:/i.test(each);
-  return isHttps(url) || !endpoints.every(isHttps);
+  return isHttps(url) || !(endpoints.every(isHttps) || (hasCa && isClearText(url)));
 }

@@ -1,5 +1,5 @@
 /**
- * Extracts the host and port from a node's URL, for clients and peers.
+ * Hosts and ports in the URLs of nodes, for clients and peers.
  *
  * @module
  */
@@ -15,4 +15,9 @@ export function hostAndPortOf(
     host: hostname.replace(/[[\]]/g, ""),
     port: Number(port || (protocol === "wss:" || protocol === "https:" ? 443 : 80)),
   };
+}
+
+/** Whether only this machine can connect to a URL. */
+export function isLoopbackUrl({ hostname }: { readonly hostname: string }): boolean {
+  return /^(?:localhost\.?|127(?:\.\d+){3}|\[::(?:ffff:7f\w\w:\w+|1)\])$/.test(hostname);
 }

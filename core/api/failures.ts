@@ -127,7 +127,10 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
     "The transaction would delete or compare more than 4,096 keys by ranges, delete more than 524,288 bytes of keys by ranges, compare more than 4,194,304 bytes of values, or return more than 2,048 keys or 2,097,152 bytes.",
   ),
   future_revision: nonRetryableRow(400, "The store has not reached this revision yet."),
-  tls_required: nonRetryableRow(400, "This node requires TLS: use https."),
+  tls_required: nonRetryableRow(
+    400,
+    "This node requires TLS: use https, and replace any token that was sent in clear text.",
+  ),
   unauthenticated: nonRetryableRow(
     401,
     "The request has no valid token, or lacks a client certificate.",

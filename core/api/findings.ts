@@ -428,9 +428,9 @@ function unprotectedPortFindings({ host, nodeId }: NodeHostStatus): readonly Fin
       lack === "tls" ? "TLS" : "a token"
     }.`,
     remedy: lack === "tls"
-      ? `Give it a certificate from raftkv certs, and set ${
+      ? `Unless a mesh or a proxy encrypts its traffic, add TLS by ${
         describeFlagEnvAndOption("--tls-mode")
-      } to required.`
+      }: see docs/security.md#add-tls-to-a-running-cluster.`
       : "Run raftkv auth enable.",
   }));
 }

@@ -11,7 +11,7 @@ scrape_configs:
     scheme: https
     tls_config:
       ca_file: ca.crt
-      # With --tls-mode mutual, from `raftkv certs pki --client prometheus`:
+      # With --tls-mode mutual, from `raftkv certs own --client prometheus`:
       # cert_file: prometheus.crt
       # key_file: prometheus.key
     authorization:

@@ -19,7 +19,7 @@ http:
   serversTransports:
     raftkv:
       rootCAs: [/etc/traefik/raftkv-ca.crt]
-      # Each certificate of raftkv certs has this name.
+      # Each derived certificate, and each of raftkv certs, has this name.
       serverName: localhost
 
 tls:

@@ -4,7 +4,7 @@
 //   RAFTKV_DATA         the directory of its member (data/app-1)
 //   RAFTKV_LISTEN       the address of its member (127.0.0.1:8091)
 //   RAFTKV_ADVERTISE    the URL at which others reach the member, if it is not that address
-//   RAFTKV_SECRET       with which the members recognize each other; the same for all copies
+//   RAFTKV_SECRET       from which the members derive their TLS; the same for all copies
 //   RAFTKV_ROOT_TOKEN   with which your scripts use the store; the same for all copies
 //   RAFTKV_JOIN         the URLs of the members, separated by commas
 //
@@ -16,17 +16,9 @@ const variable = (name: string): string | undefined => Deno.env.get(name) || und
 export const hostname: string = variable("HOST") ?? "127.0.0.1";
 export const port: number = Number(variable("PORT") ?? 8080);
 
-const listen = variable("RAFTKV_LISTEN") ?? "127.0.0.1:8091";
-// A list of members has the URL already, and others cannot dial these addresses.
-const needsUrl = !variable("RAFTKV_CLUSTER") && !/^(?:0\.0\.0\.0:|\[::\]:|\d+$)|:0$/.test(listen);
-// While TLS is being added, some members cannot use it yet.
-const hasTls = variable("RAFTKV_TLS_CERT") && variable("RAFTKV_TLS_MODE") !== "optional";
-
 const DEFAULTS: Readonly<Record<string, string | undefined>> = {
   RAFTKV_DATA: "data/app-1",
-  RAFTKV_LISTEN: listen,
-  // Without this, a member that restarts at another address would keep its former URL.
-  RAFTKV_ADVERTISE: needsUrl ? `${hasTls ? "https" : "http"}://${listen}` : undefined,
+  RAFTKV_LISTEN: "127.0.0.1:8091",
   // A member that has lost its directory then fetches the data from the others.
   RAFTKV_HEAL: variable("RAFTKV_JOIN") && "on",
 };

@@ -2,14 +2,19 @@
 
 import { errorMessageOf } from "@raftkv/core";
 import { VOUCHED } from "@raftkv/core/kv";
+import { bareHostOfUrl } from "@raftkv/transport";
 import {
   type Certificates,
+  fittingInHandshake,
+  readChain,
   readSecrets,
   readServerCertificates,
   readToken,
 } from "../config/credential_files.ts";
 import type { EarliestCertificateExpiry } from "../config/certificate_check.ts";
-import type { SecurityConfig, TlsMode } from "../config/security.ts";
+import { DerivedCertificates, secretsWithCa } from "../config/derived_ca.ts";
+import type { SecurityConfig } from "../config/security.ts";
+import { derivedTlsOf, type TlsConfig } from "../config/tls_settings.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {
   CertificateValidator,
@@ -54,7 +59,7 @@ export interface CredentialsStatus {
  */
 export class Credentials implements Disposable {
   /** Whether TLS is optional, required or mutual on this node; null without a certificate. */
-  readonly tlsMode: TlsMode | null;
+  readonly tlsMode: TlsConfig["mode"] | null;
   readonly #readers: {
     readonly [Part in keyof ReloadableCredentials]: () => ReloadableCredentials[Part];
   };
@@ -81,23 +86,33 @@ export class Credentials implements Disposable {
    */
   #faults: readonly string[] = [];
   #builtInByHash: ReadonlyMap<string, string> | null = null;
+  readonly #derived = new DerivedCertificates();
+  /** The further hosts of a derived certificate, from the log; null for any other certificate. */
+  #loggedHosts: readonly string[] | null;
 
   /** @throws {ConfigError} if a file cannot be used */
-  constructor(config: SecurityConfig, options: CredentialsOptions) {
-    const { clock, handshake = null, onEvent = () => {} } = options;
+  constructor(config: SecurityConfig & { readonly tls?: TlsConfig }, options: CredentialsOptions) {
+    const { clock, onEvent = () => {} } = options;
     const { secret, secretFile, rootToken = null, rootTokenFile, tls } = config;
+    const isDerived = derivedTlsOf(config) !== null;
+    this.#loggedHosts = isDerived ? [] : null;
     const read = this.#readers = {
-      certificates: () => tls === undefined ? null : readServerCertificates(tls),
-      secret: () =>
-        secretFile !== undefined ? readSecrets(secretFile) : secret === null ? [] : [secret],
+      certificates: () => tls === undefined ? null : this.#readCertificates(tls),
+      secret: () => {
+        const all = secretFile ? readSecrets(secretFile) : secret === null ? [] : [secret];
+        if (isDerived) secretsWithCa(all, secretFile?.source ?? "RAFTKV_SECRET");
+        return all;
+      },
       "root token": () => rootTokenFile === undefined ? rootToken : readToken(rootTokenFile),
     };
     this.#appToken = config.appToken ?? null;
     this.tlsMode = tls?.mode ?? null;
-    const certificates = read.certificates();
     this.#content = { secret: read.secret(), "root token": read["root token"]() };
+    const certificates = read.certificates();
     this.#onEvent = onEvent;
     const use = tls?.use ?? { isServer: true, isClient: false, url: null };
+    // The trial handshake finds kinds of keys that the runtime cannot use. Derived ones are of one kind.
+    const handshake = isDerived ? null : options.handshake ?? null;
     this.#validatorOptions = { use, clock, handshake, onChange: () => this.reload() };
     this.#inUse = certificates && new CertificateValidator(certificates, this.#validatorOptions);
     this.#reportFaults();
@@ -155,6 +170,14 @@ export class Credentials implements Disposable {
     return this.requiresTls ? url.replace(/^(http|ws):/, "$1s:") : url;
   }
 
+  /** Makes a derived certificate valid for these URLs of the node, at once. */
+  coverUrls(urls: readonly string[]): void {
+    const hosts = urls.map(bareHostOfUrl);
+    if (this.#loggedHosts === null || isSame(hosts, this.#loggedHosts)) return;
+    this.#loggedHosts = hosts;
+    this.reload();
+  }
+
   /** Calls back after each change of the certificates, for as long as the credentials live. */
   watchCertificates(onChange: (certificates: Certificates) => void): void {
     this.#watchers.push(onChange);
@@ -165,7 +188,7 @@ export class Credentials implements Disposable {
    * stays.
    */
   reload(): void {
-    for (const what of ["certificates", "secret", "root token"] as const) {
+    for (const what of ["secret", "certificates", "root token"] as const) {
       try {
         if (what === "certificates") this.#reloadCertificates();
         else this.#reloadSecret(what);
@@ -193,6 +216,13 @@ export class Credentials implements Disposable {
     this.#content[what] = content;
     this.#builtInByHash = null;
     this.#onEvent({ kind: "reloaded", what });
+  }
+
+  #readCertificates(tls: TlsConfig): Certificates {
+    if (!("hosts" in tls)) return readServerCertificates(tls);
+    const own = this.#derived.of(this.secrets, [...tls.hosts, ...this.#loggedHosts ?? []]);
+    if (tls.ca === null) return own;
+    return fittingInHandshake({ ...own, ca: own.ca + readChain(tls.ca) }, tls.ca);
   }
 
   #reloadCertificates(): void {

@@ -6,7 +6,7 @@
 
 import { concatBytes } from "@raftkv/core/bytes";
 import { errorMessageOf } from "@raftkv/core/error-message";
-import { ConfigError } from "./config_sources.ts";
+import { ConfigError, type Setting, type SettingReader } from "./config_sources.ts";
 import { ROOT_TOKEN_SETTING } from "./root_token.ts";
 import { decodeText, TEXT_FILE_BYTES_MAX, TEXT_FILE_TOO_LARGE } from "./text_file.ts";
 
@@ -22,6 +22,15 @@ export interface NamedFile {
   readonly path: string;
   /** The flag, variable or configuration field that gave the path, for error messages. */
   readonly source: string;
+}
+
+/** Returns the file that a setting names; null if it is not given. */
+export function readFilePathSetting(
+  reader: SettingReader,
+  setting: Setting<string>,
+): NamedFile | null {
+  const path = reader.read(setting);
+  return path === null ? null : { path, source: reader.sourceOf(setting) };
 }
 
 /** The paths of a certificate, its private key and the trusted CAs. */
@@ -56,11 +65,16 @@ export const SECRET_CHARACTERS_MIN = 16;
  * @throws {ConfigError} if the file has no secret, or a secret is too short
  */
 export function readSecrets(file: NamedFile): readonly string[] {
-  const lines = readText(file, "secret").split(/[\r\n]+/).filter((line) => line.trim() !== "");
+  const lines = secretsIn(readText(file, "secret"));
   if (lines.length > 0 && lines.every(({ length }) => length >= SECRET_CHARACTERS_MIN)) {
     return lines;
   }
   throw unexpectedContentError(file, `at least ${SECRET_CHARACTERS_MIN} characters`);
+}
+
+/** Returns the secrets in the text of a file. */
+export function secretsIn(text: string): readonly string[] {
+  return text.split(/[\r\n]+/).filter((line) => line.trim() !== "");
 }
 
 /**
@@ -109,14 +123,22 @@ export function readCertificates(files: TlsFiles): Certificates {
 export function readServerCertificates(files: TlsFiles): Certificates {
   const last = lastValidCertificates.get(files);
   if (last !== undefined && areTlsFilesUnchanged(files, last)) return last;
-  const certificates = readCertificates(files);
+  const certificates = fittingInHandshake(readCertificates(files), files.ca ?? files.cert);
+  lastValidCertificates.set(files, certificates);
+  return certificates;
+}
+
+/**
+ * Returns a node's certificates if a TLS handshake has room for them.
+ *
+ * @throws {ConfigError} otherwise, for `file`
+ */
+export function fittingInHandshake(certificates: Certificates, file: NamedFile): Certificates {
   // The runtime sends the CAs after the chain, in one message of at most 64 KiB.
-  if (certificates.cert.length + (certificates.ca?.length ?? 0) <= HANDSHAKE_PEM_CHARACTERS_MAX) {
-    lastValidCertificates.set(files, certificates);
-    return certificates;
-  }
+  const { cert, ca = "" } = certificates;
+  if (cert.length + ca.length <= HANDSHAKE_PEM_CHARACTERS_MAX) return certificates;
   const expected = "only the cluster's own CAs, not a bundle that is too large for a handshake,";
-  throw unexpectedContentError(files.ca ?? files.cert, expected);
+  throw unexpectedContentError(file, expected);
 }
 
 /**

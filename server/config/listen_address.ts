@@ -1,5 +1,7 @@
 // Addresses that a node listens on.
 
+import { isLoopbackUrl } from "@raftkv/core/api/address";
+
 /** A host and a port. */
 export interface ListenAddress {
   /** A name or address; an IPv6 address without brackets. */
@@ -28,7 +30,7 @@ export function isWildcardAddress(host: string): boolean {
 
 /** Whether only this machine can connect to a host. */
 export function isLoopback(host: string): boolean {
-  return /^(?:localhost\.?|127(?:\.\d+){3}|\[::(?:ffff:7f\w\w:\w+|1)\])$/.test(normalizeHost(host));
+  return isLoopbackUrl({ hostname: normalizeHost(host) });
 }
 
 /** Normalizes a host as a URL does: lower case, `127.1` as `127.0.0.1`, and IPv6 in brackets. */

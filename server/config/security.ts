@@ -1,39 +1,14 @@
-// The settings of secret, TLS and root token.
+// The settings of the cluster secret and the root token.
 
-import type { CertificateUse } from "./certificate_check.ts";
-import {
-  choiceSetting,
-  ConfigError,
-  filePathSetting,
-  type Setting,
-  type SettingReader,
-} from "./config_sources.ts";
+import { ConfigError, filePathSetting, type SettingReader } from "./config_sources.ts";
 import {
   type NamedFile,
+  readFilePathSetting,
   readSecrets,
   SECRET_CHARACTERS_MIN,
-  type TlsFiles,
 } from "./credential_files.ts";
 import { ALLOW_UNAUTHENTICATED_SETTING } from "./open_access.ts";
 import { ROOT_TOKEN_SETTING } from "./root_token.ts";
-
-/**
- * The connections that a node with a certificate serves, apart from health probes. `optional`: with
- * or without TLS, for use while a cluster migrates. `required`: only TLS. `mutual`: only TLS with a
- * client certificate.
- */
-export type TlsMode = "optional" | "required" | "mutual";
-
-/** The settings of TLS. */
-interface TlsConfig extends TlsFiles {
-  /** Whether the node requires TLS, and client certificates. */
-  readonly mode: TlsMode;
-  /**
-   * The purposes for which the node checks its own certificate; if not given, those of a node
-   * without peers.
-   */
-  readonly use?: CertificateUse;
-}
 
 /** The credentials of a node. It reads the files again when they change. */
 export interface SecurityConfig {
@@ -57,11 +32,9 @@ export interface SecurityConfig {
    * responds under these host names besides its own; `*` stands for all.
    */
   readonly allowUnauthenticated?: readonly string[];
-  /** The settings of TLS, if the node has a certificate. */
-  readonly tls?: TlsConfig;
 }
 
-/** The settings for the cluster secret, the root token and TLS. */
+/** The settings for the cluster secret and the root token. */
 export const SECURITY_SETTINGS = {
   secret: {
     name: "secret",
@@ -79,23 +52,14 @@ export const SECURITY_SETTINGS = {
     "file with a root token; enables authentication",
   ),
   allowUnauthenticated: ALLOW_UNAUTHENTICATED_SETTING,
-  tlsCert: filePathSetting("tls-cert", "certificate of this node, in PEM; turns TLS on"),
-  tlsKey: filePathSetting("tls-key", "private key of the certificate"),
-  tlsCa: filePathSetting("tls-ca", "CA certificates for verifying peers and clients"),
-  tlsMode: choiceSetting<TlsMode>("tls-mode", {
-    meaning: "optional, required, or mutual for client certificates (default required)",
-    placeholder: "MODE",
-    names: ["optional", "required", "mutual"],
-  }),
 } as const;
 
 /**
- * Reads the settings for the cluster secret, the root token and TLS.
+ * Reads the settings for the cluster secret and the root token.
  *
- * @param node The node's own URL, if the settings give one, and whether they name other members.
  * @throws {ConfigError} if two settings contradict each other
  */
-export function readSecurity(reader: SettingReader, node: NodeUrlAndHasPeers): SecurityConfig {
+export function readSecurity(reader: SettingReader): SecurityConfig {
   const secret = reader.read(SECURITY_SETTINGS.secret);
   const secretFile = readFilePathSetting(reader, SECURITY_SETTINGS.secretFile);
   if (secret !== null && secretFile !== null) {
@@ -109,43 +73,10 @@ export function readSecurity(reader: SettingReader, node: NodeUrlAndHasPeers): S
     throw new ConfigError(rootTokenFile.source, `${other} also sets a root token`);
   }
   const allowUnauthenticated = reader.read(SECURITY_SETTINGS.allowUnauthenticated);
-  const tls = readTls(reader, node);
   return {
     ...(secretFile === null ? { secret } : { secret: readSecrets(secretFile)[0]!, secretFile }),
     ...(rootToken === null ? {} : { rootToken }),
     ...(rootTokenFile === null ? {} : { rootTokenFile }),
     ...(allowUnauthenticated === null ? {} : { allowUnauthenticated }),
-    ...(tls === null ? {} : { tls }),
   };
-}
-
-interface NodeUrlAndHasPeers {
-  readonly url: string | null;
-  readonly hasPeers: boolean;
-}
-
-function readTls(reader: SettingReader, { url, hasPeers }: NodeUrlAndHasPeers): TlsConfig | null {
-  const { tlsCert, tlsKey, tlsCa, tlsMode } = SECURITY_SETTINGS;
-  const given = [tlsCert, tlsKey, tlsCa, tlsMode].find((each) =>
-    reader.read<string>(each) !== null
-  );
-  if (given === undefined) return null;
-  const wrong = (reason: string) => new ConfigError(reader.sourceOf(given), reason);
-  const cert = readFilePathSetting(reader, tlsCert);
-  const key = readFilePathSetting(reader, tlsKey);
-  const ca = readFilePathSetting(reader, tlsCa);
-  const mode = reader.read(tlsMode) ?? "required";
-  if (cert === null || key === null) throw wrong("TLS needs both --tls-cert and --tls-key");
-  if (ca === null && (hasPeers || mode === "mutual")) {
-    throw wrong("To check the certificates of peers or clients, the node needs --tls-ca");
-  }
-  if (mode !== "optional" && url?.startsWith("http:")) {
-    throw wrong(`With TLS, the URL of this node must begin with https: "${url}"`);
-  }
-  return { cert, key, ca, mode, use: { isServer: true, isClient: hasPeers, url } };
-}
-
-function readFilePathSetting(reader: SettingReader, setting: Setting<string>): NamedFile | null {
-  const path = reader.read(setting);
-  return path === null ? null : { path, source: reader.sourceOf(setting) };
 }

@@ -4,22 +4,35 @@
 /**
  * Returns the cause and the remedy of a failed handshake; null if the message is about something else.
  *
- * @param caFlag The flag with which the connecting side names its CAs.
+ * @param side Who has connected.
  */
-export function explainTlsFailure(message: string, caFlag: string): string | null {
+export function explainTlsFailure(message: string, side: "node" | "command"): string | null {
   const [, explanation] = FAILURES.find(([pattern]) => pattern.test(message)) ?? [];
-  return explanation?.replace("FLAG", caFlag) ?? null;
+  if (explanation === undefined) return null;
+  if (typeof explanation !== "string") return explanation[side];
+  return explanation.replace("FLAG", side === "node" ? "--tls-ca" : "--cacert");
 }
 
-const FAILURES: readonly (readonly [RegExp, string])[] = [
-  [/InvalidContentType/, "the node has no TLS; use http"],
+type Explanation = string | { readonly node: string; readonly command: string };
+
+const FAILURES: readonly (readonly [RegExp, Explanation])[] = [
+  [/InvalidContentType/, {
+    node:
+      "the node has no TLS; restart it with --tls-mode optional, or give this one --tls-mode off",
+    command: "the node has no TLS; use http",
+  }],
   [
     /HandshakePayloadTooLarge/,
     "its certificates exceed 64 KiB; leave only the cluster's own CAs in its --tls-ca",
   ],
   [
     /UnknownIssuer|BadSignature|is neither in|name of a (?:trusted|known) CA|is self-signed|unable to get local issuer|self.signed certificate/,
-    "its certificate is from an unknown CA; specify the CA certificate with FLAG",
+    {
+      node: "its certificate is from an unknown CA; give all members the same secret, or specify " +
+        "the CA certificate with --tls-ca",
+      command: "its certificate is from an unknown CA; specify the CA certificate with --cacert, " +
+        "which raftkv ca prints for the cluster's secret",
+    },
   ],
   [
     /certificate: Expired|certificate (?:has )?expired|" expired at/,
@@ -32,8 +45,8 @@ const FAILURES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /not valid for name|NotValidForName|does not match certificate's altnames|but the URL has/,
-    "its certificate is for other hosts; use one of them in the URL, or renew it to include this " +
-    "host",
+    "its certificate is for other hosts; use one of them in the URL, add this host to the node's " +
+    "--tls-hosts, or renew its certificate file",
   ],
   [
     /CaUsedAsEndEntity/,

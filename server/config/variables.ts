@@ -32,6 +32,7 @@ const SETTING_NAMES = [
   "tls-key",
   "tls-ca",
   "tls-mode",
+  "tls-hosts",
   "log-level",
   "cors-origin",
   "heartbeat-ms",

@@ -13,6 +13,7 @@
  */
 
 export { ApiError } from "@raftkv/core/api";
+export { deriveCa } from "@raftkv/server/derived-ca";
 export {
   type Applied,
   type ApplyContext,

@@ -45,7 +45,7 @@ export interface OpenOptions<Token extends TokenSource = string> {
 
   /**
    * The secret that all members share, of at least 16 characters. A node that other machines can
-   * reach needs it.
+   * reach needs it, and derives its certificate from it if it has at least 32.
    */
   readonly secret?: string;
   /**
@@ -81,20 +81,22 @@ export interface OpenOptions<Token extends TokenSource = string> {
   readonly onError?: (error: Error) => void;
 
   /**
-   * The path of the node's certificate, in PEM. It turns TLS on. The node reloads the file when it
-   * changes.
+   * The connections that the node serves, apart from health probes. `required`: only TLS. `mutual`:
+   * only TLS with a client certificate. `optional`: also connections without TLS. `off`: no TLS, which
+   * is the default only on loopback without certificate files.
+   */
+  readonly tlsMode?: TlsMode;
+  /** Further hosts for the certificate that the node derives from its secret, such as a load balancer's. */
+  readonly tlsHosts?: readonly string[];
+  /**
+   * The path of the node's certificate in PEM, instead of a derived one. The node reloads the file when
+   * it changes.
    */
   readonly tlsCert?: string;
   /** The path of the certificate's private key, in PEM. */
   readonly tlsKey?: string;
   /** The path of the CA certificates with which the node verifies peers and clients. */
   readonly tlsCa?: string;
-  /**
-   * The connections that a node with a certificate serves, apart from health probes. `required`
-   * (the default): only TLS. `mutual`: only TLS with a client certificate. `optional`: also
-   * connections without TLS.
-   */
-  readonly tlsMode?: TlsMode;
   /** Origins of web pages that may use the node, such as `https://app.example.com`; `*` for all. */
   readonly corsOrigin?: readonly string[];
 

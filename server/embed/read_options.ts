@@ -208,9 +208,10 @@ function describeExpectedValue({ name, expected, isSwitch }: Setting<unknown>): 
 
 /** For error messages: the expected form of the options whose flags take comma-separated lists. */
 const EXPECTED_TEXT_BY_LIST_SETTING: Readonly<Record<string, string>> = {
-  cluster: 'distinct reachable URLs by valid ids, as in { n1: "http://10.0.0.1:8001" }',
-  join: 'one or more reachable URLs, as in ["http://10.0.0.1:8001"]',
+  cluster: 'distinct reachable URLs by valid ids, as in { n1: "https://10.0.0.1:8001" }',
+  join: 'one or more reachable URLs, as in ["https://10.0.0.1:8001"]',
   "allow-unauthenticated": 'host names without ports, as in ["localhost"], or ["*"] for all',
+  "tls-hosts": 'names or addresses without ports, as in ["kv.example.com"]',
   "cors-origin": 'origins, as in ["https://app.example.com"]',
 };
 

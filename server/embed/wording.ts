@@ -18,11 +18,13 @@ const FLAG_REWORDINGS_AS_OPTION_OR_ENV = {
   options: {
     nameOf: optionNameOfSetting,
     healing: "`heal: true`",
+    tlsMode: '`tlsMode: "$1"`',
     replacing: '`{ join: [URL], replaces: "$1", advertise: "$2" }`',
   },
   variables: {
     nameOf: ({ name }: { readonly name: string }) => variableOf(name),
     healing: "`RAFTKV_HEAL=on`",
+    tlsMode: "`RAFTKV_TLS_MODE=$1`",
     replacing: "`RAFTKV_JOIN=URL RAFTKV_REPLACES=$1 RAFTKV_ADVERTISE=$2`",
   },
 };
@@ -50,6 +52,7 @@ export class FlagRewriter {
     return text
       .replace(/\bRAFTKV_\w+\b(?!")/g, (variable) => FLAG_BY_SECRET.get(variable) ?? variable)
       .replace("--heal on", this.#naming.healing)
+      .replace(/--tls-mode (off|optional|required)\b/g, this.#naming.tlsMode)
       .replace(REPLACE_MEMBER_COMMAND_PATTERN, this.#naming.replacing)
       .replace(LEADING_FLAG_PATTERN, (found, lead, flag) => {
         const name = this.#names.get(flag);

@@ -14,8 +14,8 @@ const MEMORY_FULLNESS_BY_EVENT = {
 const MISSING_PROTECTION_WARNINGS = {
   tokens:
     "anyone who can reach this port has full access; to enable authentication, run: raftkv auth enable",
-  tls: "data and tokens may cross the network unencrypted; TLS needs --tls-cert, --tls-key and " +
-    "--tls-ca, whose files raftkv certs creates: see docs/security.md#add-tls-to-a-running-cluster",
+  tls: "data and tokens may cross the network unencrypted; to require TLS, see " +
+    "docs/security.md#add-tls-to-a-running-cluster",
 } as const;
 
 /** Returns the sentence that the log shows for a report. `node` is the id of the logging node. */

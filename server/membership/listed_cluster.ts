@@ -1,10 +1,13 @@
 // The cluster id and the URL that follow from a node's settings alone, without its data.
 
 import { createHash } from "node:crypto";
+import { isIP } from "node:net";
 import { hasName, type NodeId } from "@raftkv/core/raft";
+import { bareHostOfUrl } from "@raftkv/transport";
+import { isDialable } from "../config/cluster_list.ts";
 import type { NodeConfig } from "../config/config.ts";
 import { ConfigError } from "../config/config_sources.ts";
-import { urlOfAddress } from "../config/listen_address.ts";
+import { isLoopback, urlOfAddress } from "../config/listen_address.ts";
 
 /**
  * Returns the id of the cluster that a node bootstraps with these settings. It is a digest of the
@@ -30,6 +33,19 @@ export function configuredUrlOf(
   nodeId: NodeId,
 ): string | null {
   return isAdvertised ? url : members.find(({ id }) => hasName(nodeId, id))?.url ?? null;
+}
+
+/**
+ * Whether the address at which a member listens takes the place of its URL in the log. It replaces only
+ * an IP address: a name was chosen by an operator, and outlives the address.
+ */
+export function prefersListenAddress(config: NodeConfig, loggedUrl: string): boolean {
+  const logged = bareHostOfUrl(loggedUrl);
+  const url = urlOfAddress(config);
+  // Behind a sidecar, a node listens on loopback, where no other host reaches it.
+  const isHidden = isLoopback(config.host) && !isLoopback(logged);
+  return config.members.length === 0 && isIP(logged) !== 0 && !isHidden && URL.canParse(url) &&
+    isDialable(url);
 }
 
 /** Whether the `--cluster` list agrees with the node's own URL, or does not include the node. */

@@ -173,7 +173,7 @@ async function fetchMembersEndpoint(
     const cause = error instanceof Error ? error.cause ?? error : error;
     const text = errorMessageOf(cause);
     const isDenied = cause instanceof Error && cause.name === "NotCapable";
-    const barrier = isDenied ? text : explainTlsFailure(text, "--tls-ca");
+    const barrier = isDenied ? text : explainTlsFailure(text, "node");
     if (barrier !== null) return { reason: barrier, isBarred: true };
     return { reason: text.replace(/^.*client error \(\w+\): /s, "") };
   }

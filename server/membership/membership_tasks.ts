@@ -67,7 +67,7 @@ interface MembershipTaskOptions
  *   if they have.
  */
 export function startMembershipTasks(options: MembershipTaskOptions): () => void {
-  const { clusterId, replica, admin, isAdvertised, signal, onEvent } = options;
+  const { clusterId, replica, admin, credentials, isAdvertised, signal, onEvent } = options;
   const { clock } = options.host;
   const timeoutMs = REQUEST_TIMEOUT_MS;
   const memberList = () => ({ clusterId, nodeId: replica.id, members: replica.members });
@@ -77,6 +77,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
     onDropped: (peer) => options.push({ kind: "peer_down", peer }),
   });
   const tasks = [
+    { update: () => credentials?.coverUrls([options.url, ...loggedUrlsOf(options)]) },
     peers,
     startDiscoveryAndRemovalCheck(options, peers),
     new AdvertisedUrlUpdater({
@@ -84,6 +85,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       replica,
       url: options.url,
       isAdvertised,
+      secured: (url) => credentials?.secured(url) ?? url,
       signal,
       isOwn: async (url) => {
         const own = memberList();
@@ -123,6 +125,12 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   return runTasksIfChanged;
 }
 
+/** Returns the URLs under which the other members may know this node. */
+function loggedUrlsOf({ replica, knownMembers }: MembershipTaskOptions): string[] {
+  return [...replica.members, ...knownMembers].filter(({ id }) => id === replica.id)
+    .map(({ url }) => url);
+}
+
 /**
  * Starts the periodic rounds of peer discovery and of the check for removal, unless the node has no
  * port. Returns the check in either case.
@@ -152,14 +160,13 @@ function startDiscoveryAndRemovalCheck(
 }
 
 function createLearnerProgressReporter(options: MembershipTaskOptions): LearnerProgressReporter {
-  const { host: { clock }, replica, service, timing, knownMembers, url, signal, onEvent } = options;
+  const { host: { clock }, replica, service, timing, url, signal, onEvent } = options;
   return new LearnerProgressReporter({
     clock,
     replica,
     signal,
     onEvent,
-    registeredUrl: () =>
-      [...replica.members, ...knownMembers].find(({ id }) => id === replica.id)?.url ?? url,
+    registeredUrl: () => loggedUrlsOf(options)[0] ?? url,
     isReceiving: () => options.transport.isReceiving,
     lacksMemory: () => service.lacksMemory(replica.id),
     statuses: async () => {

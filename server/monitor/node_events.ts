@@ -219,12 +219,12 @@ export function explainPeerConnectFailure(reason: string): string {
   const [, refusal = ""] =
     /(?:^Peer refused|^Refused the peer|server response): (\w+)$/.exec(reason) ?? [];
   if (reason.includes("getaddrinfo")) return `${reason} (DNS gives no address for this name)`;
-  const help = ADVICE_BY_PEER_REFUSAL.get(refusal) ?? explainTlsFailure(reason, "--tls-ca");
+  const help = ADVICE_BY_PEER_REFUSAL.get(refusal) ?? explainTlsFailure(reason, "node");
   return help === null ? reason : `${reason} (${help})`;
 }
 
 const ADVICE_BY_PEER_REFUSAL: ReadonlyMap<string, string> = new Map([
-  ["400", "it may require TLS: give this node a certificate, and use https URLs"],
+  ["400", "it may require TLS: give this node the same --tls-mode, and use https URLs"],
   [
     "401",
     "the peer requires this node to have a valid certificate that names a host and is signed by the " +

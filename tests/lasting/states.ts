@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
-import { issue } from "../../cli/commands/certs/x509.ts";
+import { issue } from "../../transport/issue/x509.ts";
 import { nullOnErrorCode } from "../../client/kv_error.ts";
 import { ALL, type Deployment } from "./deployment.ts";
 import type { Names } from "./names.ts";

@@ -1,8 +1,8 @@
 // Certificates that `raftkv certs` does not issue.
 
 import { sign } from "node:crypto";
-import { encodeOid, encodeSequence, encodeTagged } from "../../cli/commands/certs/der.ts";
-import type { CertAndKey } from "../../cli/commands/certs/x509.ts";
+import { encodeOid, encodeSequence, encodeTagged } from "../../transport/issue/der.ts";
+import type { CertAndKey } from "../../transport/issue/x509.ts";
 import { decodePemCertificates } from "../../transport/tls/certificate.ts";
 import { sequenceFieldReader } from "../../transport/tls/der.ts";
 

@@ -17,8 +17,8 @@ import {
 import { assert, assertEquals } from "@std/assert";
 import { p521 } from "@noble/curves/nist.js";
 import { sha256, sha512 } from "@noble/hashes/sha2.js";
-import { encodeTagged, utf8BytesOf } from "../../cli/commands/certs/der.ts";
-import { createAuthority, issue } from "../../cli/commands/certs/x509.ts";
+import { encodeTagged, utf8BytesOf } from "../../transport/issue/der.ts";
+import { createAuthority, issue } from "../../transport/issue/x509.ts";
 import { rawConnect } from "../support/harness/protocols/raw_http.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";

@@ -10,7 +10,7 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
   transport: ["core"],
   client: ["core/api", "core/backoff", "core/bytes", "core/identity", "core/session-use"],
   server: ["core", "storage", "transport"],
-  cli: ["server", "client", "denokv", "storage", "core"],
+  cli: ["server", "client", "denokv", "storage", "transport/issue", "core"],
   sim: ["core", "storage", "transport/frame", "transport/links"],
   "sim/nodes": [
     "core",

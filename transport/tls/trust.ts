@@ -16,6 +16,7 @@
 
 import { createHash } from "node:crypto";
 import { type Certificate, decodePemCertificates, parseCertificate } from "./certificate.ts";
+import { DERIVED_CA_NAME_PREFIX } from "./derived_name.ts";
 import { certificateHosts } from "./names.ts";
 import { faultOfPath, faultOfVersionOrUniqueIds, type Path, type Role } from "./path_rules.ts";
 import { PathSearch } from "./path_search.ts";
@@ -24,7 +25,10 @@ import { PathSearch } from "./path_search.ts";
 export type TrustDecision =
   | {
     readonly kind: "accepted";
-    /** The common name of the peer; null unless it has exactly one. */
+    /**
+     * The common name of the peer; null unless it has exactly one, or if a derived CA has signed it.
+     * Every node holds the key of that CA, so it vouches for no client.
+     */
     readonly commonName: string | null;
     /** Whether its certificate names a host or an address, as that of a node does. */
     readonly hasHost: boolean;
@@ -98,7 +102,8 @@ export class CertificateVerifier {
     if (known === undefined || !(known.startsMs <= nowMs && nowMs <= known.expiresMs)) {
       const path = this.#findPath(chain, role, nowMs);
       if (typeof path === "string") return { kind: "refused", reason: path };
-      const [{ subject: { commonName } }] = path;
+      const isDerived = path.at(-1)!.subject.commonName?.startsWith(DERIVED_CA_NAME_PREFIX);
+      const commonName = isDerived === true ? null : path[0].subject.commonName;
       known = {
         decision: { kind: "accepted", commonName, hasHost: certificateHosts(path[0]).length > 0 },
         startsMs: Math.max(...path.map(({ startsMs }) => startsMs)),

@@ -2,12 +2,18 @@
 
 import { randomBytes, X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
-import { isIP } from "node:net";
 import { join } from "node:path";
 import { existsSync } from "@std/fs/exists";
 import { readCertificates } from "@raftkv/server/credentials";
+import { LOOPBACK_HOSTS, parseCertificateHosts } from "@raftkv/server/certificate-hosts";
+import {
+  authorityName,
+  type CertAndKey,
+  createAuthority,
+  issue,
+  type Subject,
+} from "@raftkv/transport/issue";
 import { UsageError } from "../../failures.ts";
-import { authorityName, type CertAndKey, createAuthority, issue, type Subject } from "./x509.ts";
 
 /**
  * Parses the nodes and clients of a command line.
@@ -40,15 +46,9 @@ export function parseSubjects(
 }
 
 function parseNodeSubject(text: string): Omit<Subject, "days"> {
-  const [, name = "", list = ""] = /^([^=]*)=(.{1,4096})$/.exec(text) ?? [];
-  // A certificate has no place for the zone of an IPv6 address.
-  const hosts = list.split(",").map((host) => host.trim().toLowerCase().replace(/^\[(.*)\]$/, "$1"))
-    .map((host) => isIP(host) === 6 ? host.split("%")[0]! : host);
-  if (
-    hosts.every((host) => isIP(host) !== 0 || /^(?:\*\.)?(?:[\w-]+\.)*(?!\d+$)[\w-]+$/.test(host))
-  ) {
-    return { name, hosts: [...new Set([...hosts, "localhost", "127.0.0.1", "::1"])] };
-  }
+  const [, name = "", list = ""] = /^([^=]*)=(.*)$/.exec(text) ?? [];
+  const hosts = parseCertificateHosts(list);
+  if (hosts !== null) return { name, hosts: [...hosts, ...LOOPBACK_HOSTS] };
   throw new UsageError(
     `Cannot read NAME=HOSTS: Expected hosts without scheme and port, as in n1=10.0.0.1: "${text}"`,
   );

@@ -54,7 +54,9 @@ export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterP
   const { env = () => undefined } = flags;
   checkNoJoinEnvVariables(env);
   const ports = parseClusterPorts(flags);
-  const requiresTls = env("RAFTKV_TLS_CERT") !== undefined && env("RAFTKV_TLS_MODE") !== "optional";
+  const mode = env("RAFTKV_TLS_MODE") ??
+    (env("RAFTKV_TLS_CERT") ?? env("RAFTKV_TLS_CA") ? "required" : "off");
+  const requiresTls = mode !== "off" && mode !== "optional";
   // The nodes inherit `RAFTKV_ADVERTISE`, but several nodes cannot have the same URL.
   const overridesUrl = env("RAFTKV_ADVERTISE") !== undefined && ports.length > 1;
   const dataDir = (flags.data ?? DATA_DIR_DEFAULT).replace(/(^\/|[^/])\/+$/, "$1");

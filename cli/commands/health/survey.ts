@@ -50,11 +50,12 @@ const UNREACHABLE_PROBE_MS_MAX = 500;
 export async function survey(
   endpoints: readonly string[],
   requestEach: RequestEachEndpoint,
+  trust: { readonly hasCa?: boolean } = {},
 ): Promise<Survey> {
   const given = await requestEach(endpoints, fetchHealthAndStatus);
   const probe = (client: Client) =>
     fetchHealthAndStatus(client, { timeoutMs: UNREACHABLE_PROBE_MS_MAX });
-  const others = unreachableUrlsNotYetAsked(given).filter((url) => keepsTls(endpoints, url));
+  const others = unreachableUrlsNotYetAsked(given).filter((url) => keepsTls(endpoints, url, trust));
   const found = respondingNodeViews(await requestEach(others, probe));
   const views = [...respondingNodeViews(given), ...found];
   const opposed = groupNodesByRivalLeader(views).flat(2);

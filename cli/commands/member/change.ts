@@ -3,9 +3,13 @@
 import type { MembersAnswer, MembersBody } from "@raftkv/core/api";
 import { isOtherStore } from "@raftkv/core/identity";
 import { KvError } from "@raftkv/client";
-import { keepsTls } from "@raftkv/client/runtime";
 import type { Invocation } from "../../command.ts";
-import { endpointsOf, openCommandClient, timeoutMsOf } from "../../connect/connection.ts";
+import {
+  endpointsOf,
+  mayFollow,
+  openCommandClient,
+  timeoutMsOf,
+} from "../../connect/connection.ts";
 import { parseCountFlag } from "../../parse/units.ts";
 
 /** A membership change to request, and how to recognize that it has taken effect. */
@@ -67,7 +71,7 @@ export async function changeMembers(
       (ALREADY_MADE_ERROR_CODES.has(error.code) || error.outcome === "unknown");
     if (!isNew && !mayBeMade) throw error;
     const others = error.outcome === "unknown" ? before.members.map(({ url }) => url) : [];
-    const endpoints = [...given, ...others.filter((url) => keepsTls(given, url))];
+    const endpoints = [...given, ...others.filter((url) => mayFollow(invocation, url))];
     const response = await waitForStableMembers(invocation, endpoints);
     if (response === null || isOtherStore(before, response) || !isMade(response, before)) {
       throw error;

@@ -6,6 +6,7 @@ import type { Style } from "../../terminal/style.ts";
 import { type Column, tableLines } from "../../terminal/table.ts";
 import type { Invocation } from "../../command.ts";
 import { endpointsOf, openCommandClient, withScheme } from "../../connect/connection.ts";
+import { hasCertificates } from "../../connect/credentials.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import { changeMembers, withExpectedIndex } from "./change.ts";
@@ -175,12 +176,13 @@ function describeVoterCount({ members }: MembersAnswer): string {
 
 async function parseUrl(invocation: Invocation, address: string): Promise<string> {
   // Add a scheme only if there is a port: a bare word is more likely an id in the wrong place.
-  const url = /:\d+$/.test(address) ? withScheme(invocation, address) : address;
+  const isSecure = hasCertificates(invocation) || /^https:/i.test(endpointsOf(invocation)[0]!);
+  const url = /:\d+$/.test(address) ? withScheme(address, isSecure) : address;
   // Loaded when needed, because most subcommands do not need the server.
   const { parseNodeUrl } = await import("@raftkv/server");
   if (parseNodeUrl(url) !== null) return url;
   throw new UsageError(
-    `Expected a URL that other nodes can reach, such as http://10.0.0.4:8001: "${url}"`,
+    `Expected a URL that other nodes can reach, such as https://10.0.0.4:8001: "${url}"`,
   );
 }
 

@@ -104,12 +104,12 @@ function clientOptionsByToken(
 ): (token: string | undefined) => ConnectOptions<TokenSource> {
   const endpoints = endpointsOf(invocation);
   const timeoutMs = parseDurationMsFlag(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
-  const { tls } = credentialsOf(invocation);
+  const credentials = credentialsOf(invocation, endpoints);
   return (token) => {
     const transport = clientTransport({
+      ...credentials,
       endpoints,
       token,
-      tls,
       env: (name) => invocation.context.env(name),
       onAllRefused: () => note(`no node is running at ${endpoints.join(", ")}`),
       onHint: () => {},

@@ -189,7 +189,7 @@ function parseRestoreFlags(
   if (directory === undefined) throw new UsageError("Missing --data: Where to restore to");
   if (id === null) throw new UsageError("Missing --id: Which member this will be");
   if (members === null) {
-    const expected = "Expected the members of the new cluster, as in n1=http://10.0.0.1:8001";
+    const expected = "Expected the members of the new cluster, as in n1=https://10.0.0.1:8001";
     throw new UsageError(`Cannot read --cluster: ${expected}`);
   }
   if (!members.some((member) => member.id === id)) {

@@ -14,8 +14,10 @@ x-node: &node
 
 x-environment: &environment
   RAFTKV_CLUSTER: n1=http://n1:8001,n2=http://n2:8002,n3=http://n3:8003
-  # No tokens, since the ports are published only on loopback. Add any other name that clients use.
+  # No tokens and no TLS, since the ports are published only on loopback. Add any other name that
+  # clients use.
   RAFTKV_ALLOW_UNAUTHENTICATED: localhost
+  RAFTKV_TLS_MODE: "off"
   RAFTKV_BACKUP_DIR: /raftkv/backups
   # These reach the nodes only if the shell or the file .env sets them: see docs/backup.md.
   RAFTKV_BACKUP_URL:

@@ -1,7 +1,7 @@
 // The rules by which the configuration of a member differs from that of `RaftKV.open`. Errors name the
 // settings by their flags, and the caller rewords them.
 
-import { ConfigError, type NodeConfig } from "@raftkv/server";
+import { ConfigError, derivedTlsOf, type NodeConfig } from "@raftkv/server";
 import { buildNodeConfig, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
 
 /** The settings that a member must be given, with the error text for each. */
@@ -12,7 +12,7 @@ const REQUIRED_SETTING_MESSAGES = {
 
 /**
  * Returns the configuration of a member, with a token for its app. A member without a secret gets a
- * random one, and then does not start if it has peers.
+ * random one, and then does not start if it has peers or would derive its certificate.
  *
  * @throws {ConfigError} if a required setting is missing, or two settings contradict each other
  */
@@ -25,5 +25,13 @@ export function memberConfigOf(
   const isSecretRandom = !given.has("secret") && !given.has("secret-file");
   const settings = new Map(given);
   if (isSecretRandom) settings.set("secret", { source: "secret", text: crypto.randomUUID() });
-  return { ...buildNodeConfig(settings), isSecretRandom, appToken: crypto.randomUUID() };
+  const config = buildNodeConfig(settings);
+  if (isSecretRandom && derivedTlsOf(config) !== null) {
+    throw new ConfigError(
+      "--secret",
+      "Not set: The member derives its certificate from the secret, and clients need the CA of that. " +
+        "Give all members the same 32 or more random characters, or set --tls-mode off",
+    );
+  }
+  return { ...config, isSecretRandom, appToken: crypto.randomUUID() };
 }

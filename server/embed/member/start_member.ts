@@ -52,7 +52,8 @@ export interface RunningMember extends AsyncDisposable {
  * cluster has a leader. A new member with `join` first waits until the cluster has added it.
  *
  * It rejects with the errors of `RaftKV.open`. It also rejects if the member is the only one of its
- * store and has `join`, or if it has peers and lacks their secret or a root token.
+ * store and has `join`, if it has peers and lacks their secret or a root token, or if it lacks the
+ * secret from which to derive its certificate.
  */
 export async function startMember(options: MemberOptions): Promise<RunningMember> {
   const thread = new MemberThread(options);

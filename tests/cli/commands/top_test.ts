@@ -9,7 +9,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { FAILURES, type TypeOf } from "@raftkv/core/api";
-import { issue } from "../../../cli/commands/certs/x509.ts";
+import { issue } from "../../../transport/issue/x509.ts";
 import { IDS, InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { connect, resultOf } from "../../server/ws_client.ts";

@@ -2,7 +2,7 @@
 
 import { pathToFileURL } from "node:url";
 import { assert } from "@std/assert";
-import { issue } from "../../../cli/commands/certs/x509.ts";
+import { issue } from "../../../transport/issue/x509.ts";
 import type { WorkloadContext } from "../../../sim/nodes/workloads/workload.ts";
 import { type Finished, run } from "../../../tools/run.ts";
 import { ServedNode } from "../../support/harness/processes/served_node.ts";

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { ConfigError, loadNodeConfig, type NodeEvent } from "@raftkv/server";
-import { type CertAndKey, createAuthority, issue } from "../../../cli/commands/certs/x509.ts";
+import { type CertAndKey, createAuthority, issue } from "../../../transport/issue/x509.ts";
 import { Credentials } from "../../../server/auth/credentials.ts";
 import { CertificateChain } from "../../../server/config/certificate_check.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";

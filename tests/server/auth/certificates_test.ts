@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { certificateCredential, commonNameOf } from "@raftkv/core/kv";
-import { issue } from "../../../cli/commands/certs/x509.ts";
+import { issue } from "../../../transport/issue/x509.ts";
 import { GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";

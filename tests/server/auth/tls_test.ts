@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { ConfigError } from "@raftkv/server";
 import { type DialCertificates, dialWs, PEER_PATH } from "@raftkv/transport";
-import { issue } from "../../../cli/commands/certs/x509.ts";
+import { issue } from "../../../transport/issue/x509.ts";
 import { Credentials } from "../../../server/auth/credentials.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";

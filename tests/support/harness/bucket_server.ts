@@ -3,7 +3,7 @@
 
 import { AwsV4Signer } from "aws4fetch";
 import { rmSync } from "node:fs";
-import { createAuthority, issue } from "../../../cli/commands/certs/x509.ts";
+import { createAuthority, issue } from "../../../transport/issue/x509.ts";
 import { Ports } from "./ports.ts";
 import { Program } from "./program.ts";
 import { TemporaryDirectory } from "./temporary_directory.ts";

@@ -2,8 +2,8 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { sign } from "node:crypto";
-import { encodeSequence, encodeTagged, utf8BytesOf } from "../../../cli/commands/certs/der.ts";
-import { createAuthority, issue } from "../../../cli/commands/certs/x509.ts";
+import { encodeSequence, encodeTagged, utf8BytesOf } from "../../../transport/issue/der.ts";
+import { createAuthority, issue } from "../../../transport/issue/x509.ts";
 import { decodePemCertificates, parseCertificate } from "../../../transport/tls/certificate.ts";
 import { sequenceFieldReader } from "../../../transport/tls/der.ts";
 import { SEARCH_LIMITS } from "../../../transport/tls/path_search.ts";

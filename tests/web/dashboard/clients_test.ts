@@ -1,7 +1,7 @@
 // The card of the clients in the dashboard.
 
 import { assertEquals } from "@std/assert";
-import { issue } from "../../../cli/commands/certs/x509.ts";
+import { issue } from "../../../transport/issue/x509.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { connect, resultOf } from "../../server/ws_client.ts";

@@ -15,7 +15,7 @@ Deno.test(
   async () => {
     const script = readBlocks("docs/security.md").find((block) => block.includes("verify()"))!;
     await using site = new InProcessCluster();
-    await raftkv(["certs", site.path("pki"), "n1=10.0.0.1", "--client", "shop"]);
+    await raftkv(["certs", site.path("own"), "n1=10.0.0.1", "--client", "shop"]);
     assertEquals((await shell(script, site.files.path)).match(/: OK$/gm)?.length, 3);
     using openssl = new OpenSsl();
     const firstCheck = script.slice(0, script.indexOf("verify pki/n1.crt"));

@@ -1,42 +1,48 @@
 // Issues certificates (RFC 5280) with keys on the curve P-256. The runtime makes keys and signatures.
 
-import { createHash, createPublicKey, generateKeyPairSync, sign } from "node:crypto";
-import { isIP } from "node:net";
+import { loadNodeCrypto, loadNodeNet } from "./builtins.ts";
 import { encodeOid, encodeSequence, encodeTagged, encodeTime, utf8BytesOf } from "./der.ts";
 
 /** A certificate and its private key, in PEM. */
 export interface CertAndKey {
+  /** The certificate. */
   readonly cert: string;
+  /** Its private key. */
   readonly key: string;
 }
 
 /** The node or client for which a certificate is issued. */
 export interface Subject {
+  /** Its common name. */
   readonly name: string;
   /**
    * The host names and IP addresses of a node. Empty for a client, whose certificate therefore
    * cannot be used to pose as a node.
    */
   readonly hosts: readonly string[];
+  /** The days of its validity; `Infinity` for all dates from 1970 to 9999. */
   readonly days: number;
+  /** The start of its CA's name, if that is not the usual one. */
+  readonly prefix?: string | undefined;
 }
 
-/** Creates a certificate authority for ten years. */
-export function createAuthority(): CertAndKey {
-  const key = newKey();
+/** Creates a certificate authority, by default with a random key and for ten years. */
+export function createAuthority(
+  { key = newKey(), days = 3_650, prefix }: Partial<Pick<Subject, "days" | "prefix">> & {
+    readonly key?: string;
+  } = {},
+): CertAndKey {
   const extensions = [
     encodeExtension(BASIC_CONSTRAINTS_OID, encodeSequence(DER_TRUE), DER_TRUE),
     // Key usage: signing certificates and revocation lists.
     encodeExtension(KEY_USAGE_OID, encodeTagged(0x03, [1, 0x06]), DER_TRUE),
   ];
-  return {
-    key,
-    cert: buildSignedCertificate(key, { name: authorityName(key), key, days: 3_650, extensions }),
-  };
+  const name = authorityName(key, prefix);
+  return { key, cert: buildSignedCertificate(key, { name, key, days, prefix, extensions }) };
 }
 
 /** Issues a certificate with the key of an authority that {@linkcode createAuthority} made. */
-export function issue(authorityKey: string, { name, hosts, days }: Subject): CertAndKey {
+export function issue(authorityKey: string, { hosts, ...subject }: Subject): CertAndKey {
   const key = newKey();
   const isNode = hosts.length > 0;
   const extensions = [
@@ -48,34 +54,41 @@ export function issue(authorityKey: string, { name, hosts, days }: Subject): Cer
       encodeSequence(isNode ? SERVER_AUTH_OID : [], CLIENT_AUTH_OID),
     ),
     isNode
-      ? encodeExtension(SUBJECT_ALT_NAME_OID, encodeSequence(...hosts.map(encodeHostAsGeneralName)))
+      ? encodeExtension(
+        SUBJECT_ALT_NAME_OID,
+        encodeSequence(...new Set(hosts).values().map(encodeHostAsGeneralName)),
+      )
       : [],
   ];
-  return { key, cert: buildSignedCertificate(authorityKey, { name, key, days, extensions }) };
+  return { key, cert: buildSignedCertificate(authorityKey, { ...subject, key, extensions }) };
 }
 
 /**
  * Returns the common name of the CA with this key. The name includes a hash of the key, so that two
  * CAs that are trusted at the same time have different names.
  */
-export function authorityName(key: string): string {
-  return `RaftKV CA ${keyIdOf(key).toHex().slice(0, 8)}`;
+export function authorityName(key: string, prefix = "RaftKV CA"): string {
+  return `${prefix} ${keyIdOf(key).toHex().slice(0, 8)}`;
 }
 
 function buildSignedCertificate(
   authorityKey: string,
-  { name, key, days, extensions }: Omit<Subject, "hosts"> & {
+  { name, key, days, prefix, extensions }: Omit<Subject, "hosts"> & {
     readonly key: string;
     readonly extensions: readonly Iterable<number>[];
   },
 ): string {
+  // The clock of another host may be behind.
+  const validity = days === Infinity
+    ? [0, Date.UTC(9999, 11, 31, 23, 59, 59)]
+    : [Date.now() - DAY_MS, Date.now() + days * DAY_MS];
   const content = encodeSequence(
     VERSION_3,
-    encodeTagged(0x02, [1], crypto.getRandomValues(new Uint8Array(16))),
+    // Each certificate has a key of its own, so this serial number is unique.
+    encodeTagged(0x02, [1], keyIdOf(key).subarray(0, 16)),
     ECDSA_WITH_SHA256,
-    encodeDistinguishedName(authorityName(authorityKey)),
-    // The clock of another host may be behind.
-    encodeSequence(encodeTime(Date.now() - DAY_MS), encodeTime(Date.now() + days * DAY_MS)),
+    encodeDistinguishedName(authorityName(authorityKey, prefix)),
+    encodeSequence(...validity.map(encodeTime)),
     encodeDistinguishedName(name),
     publicKeyOf(key),
     encodeTagged(
@@ -90,22 +103,22 @@ function buildSignedCertificate(
       ),
     ),
   );
-  const signature = encodeTagged(0x03, [0], sign("sha256", content, authorityKey));
+  const signature = encodeTagged(0x03, [0], loadNodeCrypto().sign("sha256", content, authorityKey));
   const lines = encodeSequence(content, ECDSA_WITH_SHA256, signature).toBase64().match(/.{1,64}/g)!;
   return `-----BEGIN CERTIFICATE-----\n${lines.join("\n")}\n-----END CERTIFICATE-----\n`;
 }
 
 function newKey(): string {
-  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const { privateKey } = loadNodeCrypto().generateKeyPairSync("ec", { namedCurve: "P-256" });
   return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
 }
 
 function publicKeyOf(key: string): Uint8Array {
-  return createPublicKey(key).export({ type: "spki", format: "der" });
+  return loadNodeCrypto().createPublicKey(key).export({ type: "spki", format: "der" });
 }
 
 function keyIdOf(key: string): Uint8Array {
-  return createHash("sha256").update(publicKeyOf(key)).digest().subarray(0, 20);
+  return loadNodeCrypto().createHash("sha256").update(publicKeyOf(key)).digest().subarray(0, 20);
 }
 
 function encodeDistinguishedName(name: string): Uint8Array {
@@ -123,6 +136,7 @@ function encodeExtension(
 }
 
 function encodeHostAsGeneralName(host: string): Uint8Array {
+  const { isIP } = loadNodeNet();
   if (isIP(host) === 0) return encodeTagged(0x82, utf8BytesOf(host));
   if (isIP(host) === 4) return encodeTagged(0x87, host.split(".").map(Number));
   const [left = "", right = ""] = new URL(`http://[${host}]`).hostname.slice(1, -1).split("::")

@@ -1,0 +1,76 @@
+/**
+ * The certificates of a node without files. It derives a CA from each cluster secret.
+ *
+ * @module
+ */
+
+import { type CertAndKey, deriveAuthority, type DerivedAuthority } from "@raftkv/transport/issue";
+import { ConfigError } from "./config_sources.ts";
+import { type Certificates, secretsIn } from "./credential_files.ts";
+
+/** Anyone who reaches a port can test guesses against its certificate, without the node. */
+const CA_SECRET_CHARACTERS_MIN = 32;
+
+/** Each secret costs a derivation, and its CA is part of every handshake. */
+const CA_SECRETS_MAX = 8;
+
+/**
+ * Returns the certificate of the CA that nodes derive from a cluster secret, in PEM. Clients need it as
+ * `tls: { ca }`. It is public, and the same in every release.
+ *
+ * @param secret The secret, or the text of a secret file, which gives a CA for each line.
+ * @throws {ConfigError} if the secret, or the first one, has fewer than 32 characters
+ */
+export function deriveCa(secret: string): string {
+  return deriveCaOfSecrets(typeof secret === "string" ? secretsIn(secret) : [], "secret");
+}
+
+/**
+ * Returns the CAs that a node with these secrets trusts, in PEM.
+ *
+ * @throws {ConfigError} as {@linkcode secretsWithCa}
+ */
+export function deriveCaOfSecrets(secrets: readonly string[], source: string): string {
+  return secretsWithCa(secrets, source).map((secret) => deriveAuthority(secret).cert).join("");
+}
+
+/** Whether a secret is long enough for a CA. */
+export function hasCa(secret: string): boolean {
+  return secret.trim().length >= CA_SECRET_CHARACTERS_MIN;
+}
+
+/**
+ * Returns the secrets that have a CA. A short one may follow the first while it is being replaced.
+ *
+ * @throws {ConfigError} if the first secret has none, or there are too many
+ */
+export function secretsWithCa(secrets: readonly string[], source: string): readonly string[] {
+  if (!hasCa(secrets[0] ?? "")) {
+    throw new ConfigError(
+      source,
+      `To derive certificates, the secret needs at least ${CA_SECRET_CHARACTERS_MIN} random ` +
+        "characters, as from openssl rand -hex 32. A running cluster keeps its --tls-cert, or " +
+        "--tls-mode off, until you have changed its secret",
+    );
+  }
+  if (secrets.length <= CA_SECRETS_MAX) return secrets.filter(hasCa);
+  throw new ConfigError(source, `To derive certificates, give at most ${CA_SECRETS_MAX} secrets`);
+}
+
+/** Keeps a node's certificate until its first secret or its hosts change. */
+export class DerivedCertificates {
+  #authorities = new Map<string, DerivedAuthority>();
+  #own: CertAndKey & { readonly id: string } | null = null;
+
+  /** Returns a certificate from the CA of the first secret, and the CAs of all. */
+  of(secrets: readonly string[], hosts: readonly string[]): Required<Certificates> {
+    const known = this.#authorities;
+    this.#authorities = new Map(
+      secrets.filter(hasCa).map((each) => [each, known.get(each) ?? deriveAuthority(each)]),
+    );
+    const all = [...this.#authorities.values()];
+    const id = `${all[0]!.cert}${[...new Set(hosts)].sort()}`;
+    if (this.#own?.id !== id) this.#own = { id, ...all[0]!.issue(hosts) };
+    return { cert: this.#own.cert, key: this.#own.key, ca: all.map(({ cert }) => cert).join("") };
+  }
+}

@@ -1,0 +1,41 @@
+// Derives a CA from the cluster secret. Clients keep its certificate, and nodes of two releases must
+// accept each other, so the derivation must never change.
+
+import { DERIVED_CA_NAME_PREFIX } from "../tls/derived_name.ts";
+import { loadNodeCrypto } from "./builtins.ts";
+import { type CertAndKey, createAuthority, issue } from "./x509.ts";
+
+/** The CA of a secret. Neither it nor its certificates expire: whoever has their keys has the secret. */
+export interface DerivedAuthority {
+  /** Its certificate, in PEM. */
+  readonly cert: string;
+  /** Issues a node's certificate with a random key. */
+  issue(hosts: readonly string[]): CertAndKey;
+}
+
+/** Returns the CA of a secret. This takes tens of milliseconds, as each guess of the secret does. */
+export function deriveAuthority(secret: string): DerivedAuthority {
+  const key = deriveKey(secret);
+  const validity = { days: Infinity, prefix: DERIVED_CA_NAME_PREFIX };
+  return {
+    cert: createAuthority({ key, ...validity }).cert,
+    issue: (hosts) => issue(key, { name: "RaftKV member", hosts, ...validity }),
+  };
+}
+
+function deriveKey(secret: string): string {
+  const { createECDH, createPrivateKey, scryptSync } = loadNodeCrypto();
+  const seed = scryptSync(secret, "raftkv certificate authority", 48, { N: 16_384, r: 8, p: 1 });
+  // The 48 bytes become a number from 1 to n - 1, as in FIPS 186-5, appendix A.2.1.
+  const number = BigInt(`0x${seed.toHex()}`) % (P256_ORDER - 1n) + 1n;
+  const scalar = Uint8Array.fromHex(number.toString(16).padStart(64, "0"));
+  const curve = createECDH("prime256v1");
+  curve.setPrivateKey(scalar);
+  const point = curve.getPublicKey();
+  const [d, x, y] = [scalar, point.subarray(1, 33), point.subarray(33)]
+    .map((part) => part.toBase64({ alphabet: "base64url", omitPadding: true }));
+  return createPrivateKey({ format: "jwk", key: { kty: "EC", crv: "P-256", d: d!, x: x!, y: y! } })
+    .export({ type: "pkcs8", format: "pem" }).toString();
+}
+
+const P256_ORDER = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
