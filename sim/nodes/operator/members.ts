@@ -106,7 +106,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
   },
   {
     name: "move",
-    what: "a member starts at a new address, with its new --advertise",
+    what: "a member starts at a new address, with its new --advertise or only with --listen",
     share: 0.3,
     async run(job) {
       const { site } = job;
@@ -116,6 +116,10 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       const former = machine.address;
       site.network.silent.add(former);
       changeAddress(machine, site.newAddress());
+      if (!machine.flags["cluster"] && job.prng.chance(0.6)) {
+        machine.flags = { ...machine.flags, advertise: "" };
+        site.world.hit("a member announces its listen address");
+      }
       machine.start();
       await troubleshootUntilVoter(job, machine);
       site.freeAddresses.push(former);

@@ -1,5 +1,7 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { connect, type ConnectOptions, type Fetch, KvError } from "@raftkv/client";
+import { openKv } from "@raftkv/denokv";
+import { createAuthority } from "@raftkv/transport/issue";
 import { failure, FakeCluster } from "../../support/client/fake_cluster.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
@@ -215,4 +217,32 @@ Deno.test("a client whose endpoints are all https discovers no http URL", async 
     assertEquals([...dialed].toSorted(), [...expected]);
     await time.run(kv.close());
   }
+});
+
+Deno.test("a client with a CA refuses an http endpoint beyond loopback", async () => {
+  const tls = { ca: createAuthority().cert };
+  for (const plain of ["http://10.0.0.1:8001", " HTTP://kv.test/", "http://localhost.test"]) {
+    const options = { endpoints: ["https://kv.test", plain], tls };
+    assertThrows(() => connect(options), TypeError, "with a CA certificate: Use https");
+    await assertRejects(() => openKv(options), TypeError, "with a CA certificate: Use https");
+  }
+  const endpoints = ["http://localhost:1", "http://127.2:1", "http://[::1]:1", "https://kv.test"];
+  await connect({ endpoints, tls }).close();
+});
+
+Deno.test("a client with a CA discovers no http URL beyond loopback", async () => {
+  const urls = ["http://127.0.0.1:1", "http://127.0.0.2:1", "http://n3.test"];
+  const cluster = new FakeCluster();
+  cluster.nodes.forEach((node, at) => node.url = urls[at]!);
+  cluster.leader = "n3";
+  // A custom fetch excludes `tls`, so this is the option of the command line.
+  const options = { endpoints: urls.slice(0, 1), fetch: cluster.fetch, hasCa: true };
+  const { time, kv } = connected(options);
+  for (let request = 0; request < 5; request++) {
+    await time.run(kv.put("x", request));
+    await pause(time, 1_000);
+  }
+  const dialed = new Set(cluster.arrivals.map(({ node }) => node.url));
+  assertEquals([...dialed].toSorted(), urls.slice(0, 2));
+  await time.run(kv.close());
 });

@@ -5,22 +5,13 @@ import { existsSync } from "@std/fs/exists";
 import { KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import { ConfigError, loadNodeConfig, type RunningNode, startNodeOn } from "@raftkv/server";
-import type { Host } from "../../../server/host/host.ts";
-import { systemHost } from "../../../server/host/system_host.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
+import { EXPOSED_HOST } from "./exposed_host.ts";
 
 const OPEN = { "allow-unauthenticated": "localhost" };
 const REMEDIES = /RAFTKV_ROOT_TOKEN or --root-token-file.*locks out.*--allow-unauthenticated/;
-
-/** Opens every port on loopback, whatever address the node asks for. */
-const LOOPBACK_HOST: Host = {
-  ...systemHost,
-  network: Object.assign(Object.create(systemHost.network), {
-    listen: ({ port }: { port: number }) => systemHost.network.listen({ host: "127.0.0.1", port }),
-  }),
-};
 
 /** Starts a node that believes that it listens on all addresses. */
 async function startExposed(
@@ -33,9 +24,10 @@ async function startExposed(
     advertise: site.url(name),
     data: site.path(name),
     "secret-file": site.path("secret"),
+    "tls-mode": "off",
     ...given,
   };
-  const node = await startNodeOn(LOOPBACK_HOST, loadNodeConfig({ flags, env: {}, file: null }));
+  const node = await startNodeOn(EXPOSED_HOST, loadNodeConfig({ flags, env: {}, file: null }));
   return Object.assign(node, { [Symbol.asyncDispose]: () => node.close() });
 }
 
@@ -63,7 +55,7 @@ Deno.test("an embedded node beyond loopback names its options as the remedies", 
   const options = {
     directory: ":memory:",
     listen: "192.0.2.1:0",
-    secret: "a secret of the members",
+    secret: "a secret that all the members share",
   };
   const { message } = await assertRejects(() => RaftKV.open(options), ConfigError);
   assertMatch(message, /^listen: .*`rootToken` or `rootTokenFile`.*`allowUnauthenticated`/);

@@ -5,9 +5,10 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { copy } from "@std/fs/copy";
 import { ApiError, type MembersAnswer } from "@raftkv/core/api";
 import { configurationOf, type LogIndex, type Member, type NodeId } from "@raftkv/core/raft";
-import { ConfigError, RunsTwiceError } from "@raftkv/server";
+import { ConfigError, loadNodeConfig, RunsTwiceError } from "@raftkv/server";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { AdvertisedUrlUpdater } from "../../../server/membership/advertised_url.ts";
+import { prefersListenAddress } from "../../../server/membership/listed_cluster.ts";
 import {
   electionTimeout,
   type Flags,
@@ -331,4 +332,34 @@ Deno.test("AdvertisedUrlUpdater requests no URL change until the initial configu
   Object.assign(replica, { configuration: configurationOf(members), configurationIndex: 1 });
   updater.update();
   assertEquals(await first.promise, 1);
+});
+
+Deno.test("a listen address replaces only an IP address in the log, and yields to --cluster", () => {
+  const cases: readonly (readonly [Flags, string, boolean])[] = [
+    [{ listen: "10.0.0.2:1" }, "http://10.0.0.1:1", true],
+    [{ listen: "[fd00::2]:1" }, "https://[fd00::1]:1", true],
+    [{ listen: "127.0.0.2:1" }, "http://127.0.0.1:1", true],
+    [{ listen: "10.0.0.2:1" }, "http://kv.test:1", false],
+    [{ listen: "127.0.0.1:2" }, "http://localhost:1", false],
+    [{ listen: "127.0.0.1:1" }, "http://10.0.0.1:1", false],
+    [{ listen: "0.0.0.0:1" }, "http://10.0.0.1:1", false],
+    [{ listen: "10.0.0.2:0" }, "http://10.0.0.1:1", false],
+    [{ listen: "10.0.0.2:1", cluster: "n1=http://10.0.0.1:1" }, "http://10.0.0.1:1", false],
+  ];
+  const env = { RAFTKV_SECRET: "a secret of the members", RAFTKV_TLS_MODE: "off" };
+  for (const [flags, logged, isReplaced] of cases) {
+    const config = loadNodeConfig({ flags, env, file: null });
+    assertEquals(prefersListenAddress(config, logged), isReplaced, `${flags.listen} ${logged}`);
+  }
+});
+
+Deno.test("a member that restarts at another listen address announces it", heavy, async () => {
+  await using site = new InProcessCluster(OPTIONS);
+  await begin(site);
+  for (const moved of [["n1"], ["n1", "n3"]]) {
+    const id = moved.at(-1)!;
+    await site.stop(id);
+    await site.startAt(id, listenAt(newUrl(site, id)));
+    await settled(site, { moved });
+  }
 });
