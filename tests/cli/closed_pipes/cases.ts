@@ -290,6 +290,7 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
     return { line: `audit log ${at}` };
   }],
   "audit key": [reads("audit key a/1")],
+  "ca": [() => ({ line: "ca", given: { env: { RAFTKV_SECRET: "s".repeat(32) } } })],
   "certs": [({ directory }) => creates(`${directory}/root.token`, `certs ${directory}`)],
   "cluster": [({ directory, site }) => {
     const spawner = new FakeSpawner();

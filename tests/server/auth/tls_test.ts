@@ -102,7 +102,7 @@ Deno.test("a node reloads changed certificate files, and keeps the old pair whil
 Deno.test("invalid TLS settings fail startup with a ConfigError that names the flag", async () => {
   await using site = new InProcessCluster();
   const wrong: readonly (readonly [Record<string, string>, string])[] = [
-    [{ "tls-mode": "mutual" }, "--tls-mode: TLS needs both"],
+    [{ "tls-mode": "mutual" }, "--tls-mode: To check the certificates of peers or clients"],
     [
       { ...site.tls, "tls-key": site.path("client.key") },
       "--tls-key: Expected the key of the certificate",

@@ -21,10 +21,13 @@ interface Given {
 }
 
 function load({ flags = {}, env = {}, file }: Given): NodeConfig {
+  // The tests of TLS are in ../auth/tls_by_default_test.ts.
+  const given = JSON.stringify([flags, env, file]);
+  const plain = /http:/.test(given) ? { RAFTKV_TLS_MODE: "off" } : {};
   const text = typeof file === "string" ? file : JSON.stringify(file);
   return loadNodeConfig({
     flags,
-    env,
+    env: { ...plain, ...env },
     file: file === undefined ? null : { path: "node.json", text },
   });
 }
@@ -101,6 +104,7 @@ Deno.test("for every setting, flags override environment variables, which overri
     "tls-key": ["a", "b", "c"],
     "tls-ca": ["a", "b", "c"],
     "tls-mode": ["optional", "mutual", "required"],
+    "tls-hosts": ["a", "b", "c,d"],
     "log-level": ["debug", "warn", "error"],
     "heartbeat-ms": ["1", "2", "3"],
     "election-timeout-ms-min": ["1001", "1002", "1003"],
@@ -152,6 +156,8 @@ Deno.test("for every setting, flags override environment variables, which overri
       ? { join: "http://a.test" }
       : name.startsWith("backup-") && name !== "backup-dir"
       ? bucketFlagsWithout(name, keyFiles[0]!)
+      : name === "tls-hosts"
+      ? { "tls-mode": "required", "secret-file": keyFiles[0] }
       : name.startsWith("tls-")
       ? { "tls-cert": "x", "tls-key": "x", "tls-ca": "x", [name]: undefined }
       : {};

@@ -225,11 +225,11 @@ Deno.test("a ConfigError names the option as the caller spelled it and does not 
     [{ members, id: "n3" }, 'members: The list does not include this node: "n3"'],
     [
       { members: { n1: "a.test" } },
-      'members: Expected distinct reachable URLs by valid ids, as in { n1: "http://10.0.0.1:8001" }: { n1: "a.test" }',
+      'members: Expected distinct reachable URLs by valid ids, as in { n1: "https://10.0.0.1:8001" }: { n1: "a.test" }',
     ],
     [
       { join: [] },
-      'join: Expected one or more reachable URLs, as in ["http://10.0.0.1:8001"]: []',
+      'join: Expected one or more reachable URLs, as in ["https://10.0.0.1:8001"]: []',
     ],
     [
       { directory: "d", members, settings: { join: "http://a.test" } },

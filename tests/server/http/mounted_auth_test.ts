@@ -25,7 +25,7 @@ Deno.test("a store without authentication cannot be mounted, even with allowUnau
 Deno.test("appProtectsApi mounts an open store under any host name, and opens no port", async () => {
   await using kv = await RaftKV.open({ directory, appProtectsApi: true });
   assertEquals(await statusOf(kv.node.handler()), 200);
-  const exposed = { listen: "192.0.2.1:0", secret: "a secret of the members" };
+  const exposed = { listen: "192.0.2.1:0", secret: "a secret that all the members share" };
   const open = (options: object) => () => RaftKV.open({ directory, ...options });
   await assertRejects(open({ appProtectsApi: true, ...exposed }), ConfigError, "Other machines");
   await assertRejects(open({ appProtectsApi: "false" }), ConfigError, "Expected true or false");

@@ -98,6 +98,7 @@ export class Box {
       LISTEN: new URL(this.url).host,
       SECRET: "s".repeat(16),
       ALLOW_UNAUTHENTICATED: "*",
+      TLS_MODE: "off",
       ...settings,
     };
     const env = Object.fromEntries(

@@ -38,7 +38,7 @@ Deno.test("a variable overrides the option of a member", () => {
     RAFTKV_HEARTBEAT_MS: "60ms",
     RAFTKV_SECRET: SECRET,
     RAFTKV_ROOT_TOKEN: ROOT_TOKEN,
-    RAFTKV_JOIN: "http://a.test:1",
+    RAFTKV_JOIN: "https://a.test:1",
     RAFTKV_REPLACES: "n3",
   });
   const { dataDirectory, timing, quotaBytes, secret, rootToken, replaces } = config;
