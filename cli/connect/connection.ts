@@ -43,13 +43,17 @@ const TIMEOUT_MS_BULK = 30_000;
  * this machine. An address without a scheme, such as `localhost:8001`, gets `http`. It gets `https` with
  * certificates, or if a token would cross the network.
  *
+ * @param options `sendsToken` is for a command that passes on the tokens of others.
  * @throws {UsageError} if the command has a CA, and an `http` URL beyond loopback
  */
-export function endpointsOf(invocation: Invocation): readonly string[] {
+export function endpointsOf(
+  invocation: Invocation,
+  { sendsToken = hasToken(invocation) }: { readonly sendsToken?: boolean } = {},
+): readonly string[] {
   const given = userGivenEndpoints(invocation);
   const urls = (given.length > 0 ? given : ENDPOINTS_DEFAULT).map((address) => {
     const isRemote = !isLoopbackUrl(URL.parse(`http://${address}`) ?? { hostname: "" });
-    return withScheme(address, hasCertificates(invocation) || (isRemote && hasToken(invocation)));
+    return withScheme(address, hasCertificates(invocation) || (isRemote && sendsToken));
   });
   if (hasCaFile(invocation)) withTypeErrorsAsUsage(() => refuseClearText(urls));
   return urls;

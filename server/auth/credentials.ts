@@ -13,6 +13,7 @@ import {
 } from "../config/credential_files.ts";
 import type { EarliestCertificateExpiry } from "../config/certificate_check.ts";
 import { DerivedCertificates, secretsWithCa } from "../config/derived_ca.ts";
+import { isLoopback, urlOfAddress } from "../config/listen_address.ts";
 import type { SecurityConfig } from "../config/security.ts";
 import { derivedTlsOf, type TlsConfig } from "../config/tls_settings.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
@@ -87,15 +88,15 @@ export class Credentials implements Disposable {
   #faults: readonly string[] = [];
   #builtInByHash: ReadonlyMap<string, string> | null = null;
   readonly #derived = new DerivedCertificates();
-  /** The further hosts of a derived certificate, from the log; null for any other certificate. */
-  #loggedHosts: readonly string[] | null;
+  /** The hosts of a derived certificate that the settings lack; null for any other certificate. */
+  readonly #foundHosts: Set<string> | null;
 
   /** @throws {ConfigError} if a file cannot be used */
   constructor(config: SecurityConfig & { readonly tls?: TlsConfig }, options: CredentialsOptions) {
     const { clock, onEvent = () => {} } = options;
     const { secret, secretFile, rootToken = null, rootTokenFile, tls } = config;
     const isDerived = derivedTlsOf(config) !== null;
-    this.#loggedHosts = isDerived ? [] : null;
+    this.#foundHosts = isDerived ? new Set() : null;
     const read = this.#readers = {
       certificates: () => tls === undefined ? null : this.#readCertificates(tls),
       secret: () => {
@@ -170,12 +171,23 @@ export class Credentials implements Disposable {
     return this.requiresTls ? url.replace(/^(http|ws):/, "$1s:") : url;
   }
 
-  /** Makes a derived certificate valid for these URLs of the node, at once. */
-  coverUrls(urls: readonly string[]): void {
-    const hosts = urls.map(bareHostOfUrl);
-    if (this.#loggedHosts === null || isSame(hosts, this.#loggedHosts)) return;
-    this.#loggedHosts = hosts;
+  /** Makes a derived certificate valid at once for a URL of the node. */
+  coverUrl(url: string): void {
+    const host = bareHostOfUrl(url);
+    if (this.#foundHosts === null || this.#foundHosts.has(host)) return;
+    this.#foundHosts.add(host);
     this.reload();
+  }
+
+  /**
+   * Does the same for the address at which a connection has arrived, if the settings give no URL. A node
+   * on `0.0.0.0` has no other way to know its addresses without a further permission.
+   */
+  coverLocalAddress(address: string): void {
+    const url = urlOfAddress({ host: address.replace(/^::ffff:(?=\d+\.)/, ""), port: 0 });
+    const hasRoom = (this.#foundHosts?.size ?? Infinity) < FOUND_HOSTS_MAX;
+    if (!hasRoom || this.#validatorOptions.use.url !== null || isLoopback(address)) return;
+    if (URL.canParse(url)) this.coverUrl(url);
   }
 
   /** Calls back after each change of the certificates, for as long as the credentials live. */
@@ -220,7 +232,8 @@ export class Credentials implements Disposable {
 
   #readCertificates(tls: TlsConfig): Certificates {
     if (!("hosts" in tls)) return readServerCertificates(tls);
-    const own = this.#derived.of(this.secrets, [...tls.hosts, ...this.#loggedHosts ?? []]);
+    const secrets = secretsWithCa(this.secrets, "secret");
+    const own = this.#derived.of(secrets, [...tls.hosts, ...this.#foundHosts!]);
     if (tls.ca === null) return own;
     return fittingInHandshake({ ...own, ca: own.ca + readChain(tls.ca) }, tls.ca);
   }
@@ -275,6 +288,9 @@ export class Credentials implements Disposable {
 }
 
 const RELOAD_INTERVAL_MS = 1_000;
+
+/** A machine may accept a whole network of addresses, and each costs a new certificate. */
+const FOUND_HOSTS_MAX = 64;
 
 const SPACE_AROUND_SECRET_WARNING =
   "The secret begins or ends with white space, which is part of it: " +

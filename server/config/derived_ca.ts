@@ -22,7 +22,7 @@ const CA_SECRETS_MAX = 8;
  * @throws {ConfigError} if the secret, or the first one, has fewer than 32 characters
  */
 export function deriveCa(secret: string): string {
-  return deriveCaOfSecrets(typeof secret === "string" ? secretsIn(secret) : [], "secret");
+  return deriveCaOfSecrets(typeof secret === "string" ? [secret] : [], "secret");
 }
 
 /**
@@ -40,11 +40,13 @@ export function hasCa(secret: string): boolean {
 }
 
 /**
- * Returns the secrets that have a CA. A short one may follow the first while it is being replaced.
+ * Returns the secrets that have a CA. A short one may follow the first while it is being replaced. A
+ * text gives the same in a variable as in a file, with or without the white space around its lines.
  *
  * @throws {ConfigError} if the first secret has none, or there are too many
  */
-export function secretsWithCa(secrets: readonly string[], source: string): readonly string[] {
+export function secretsWithCa(texts: readonly string[], source: string): readonly string[] {
+  const secrets = texts.flatMap(secretsIn).map((line) => line.trim());
   if (!hasCa(secrets[0] ?? "")) {
     throw new ConfigError(
       source,
@@ -62,11 +64,11 @@ export class DerivedCertificates {
   #authorities = new Map<string, DerivedAuthority>();
   #own: CertAndKey & { readonly id: string } | null = null;
 
-  /** Returns a certificate from the CA of the first secret, and the CAs of all. */
+  /** Returns a certificate from the CA of the first of {@linkcode secretsWithCa}, and the CAs of all. */
   of(secrets: readonly string[], hosts: readonly string[]): Required<Certificates> {
     const known = this.#authorities;
     this.#authorities = new Map(
-      secrets.filter(hasCa).map((each) => [each, known.get(each) ?? deriveAuthority(each)]),
+      secrets.map((each) => [each, known.get(each) ?? deriveAuthority(each)]),
     );
     const all = [...this.#authorities.values()];
     const id = `${all[0]!.cert}${[...new Set(hosts)].sort()}`;

@@ -28,8 +28,9 @@ const FAILURES: readonly (readonly [RegExp, Explanation])[] = [
   [
     /UnknownIssuer|BadSignature|is neither in|name of a (?:trusted|known) CA|is self-signed|unable to get local issuer|self.signed certificate/,
     {
-      node: "its certificate is from an unknown CA; give all members the same secret, or specify " +
-        "the CA certificate with --tls-ca",
+      node:
+        "its certificate is from an unknown CA; give all members the same secret and --tls-mode, " +
+        "or specify the CA certificate with --tls-ca, or with DENO_CERT if TLS is off",
       command: "its certificate is from an unknown CA; specify the CA certificate with --cacert, " +
         "which raftkv ca prints for the cluster's secret",
     },

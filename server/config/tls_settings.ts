@@ -65,7 +65,7 @@ export const TLS_SETTINGS = {
 /** The ways on for a node whose cluster or clients may use plain text. */
 export const PLAIN_TEXT_REMEDIES: string =
   "To keep plain text, as behind a mesh or a proxy that ends TLS, set --tls-mode off. To add TLS " +
-  "to a running cluster: (1) restart each node with --tls-mode optional; (2) give the clients https " +
+  "to a cluster without it: (1) restart each node with --tls-mode optional; (2) give the clients https " +
   "URLs and the output of raftkv ca; (3) restart each node with https URLs and --tls-mode required";
 
 /** What the other settings say about a node. */

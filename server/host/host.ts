@@ -204,6 +204,8 @@ export interface IncomingConnection {
   readonly stream: ByteStream;
   /** The IP address of the client. */
   readonly remoteAddress: string;
+  /** The IP address of this machine to which it has connected, if the host knows that. */
+  readonly localAddress?: string | undefined;
 }
 
 /** A two-way stream of bytes, such as a TCP connection. */

@@ -67,7 +67,11 @@ async function accept(listener: Deno.TcpListener): Promise<IncomingConnection> {
     if (stream === null) continue;
     try {
       stream.setNoDelay(true);
-      return { stream, remoteAddress: stream.remoteAddr.hostname };
+      return {
+        stream,
+        remoteAddress: stream.remoteAddr.hostname,
+        localAddress: stream.localAddr.hostname,
+      };
     } catch {
       stream.close();
     }

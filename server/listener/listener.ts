@@ -133,12 +133,13 @@ class PortListener implements NodeListener {
   async #acceptAll(): Promise<void> {
     while (!this.#isClosing) {
       try {
-        const { stream, remoteAddress } = await this.#port.accept();
+        const { stream, remoteAddress, localAddress } = await this.#port.accept();
         const source = { address: remoteAddress, credential: "" };
         const admit = (cost: number) => this.#admission.admit(source, cost);
         const incoming = {
           stream: new AdmissionControlledStream(stream, admit),
           remoteAddress,
+          localAddress,
           source,
           admit,
         };
@@ -230,6 +231,7 @@ class PortListener implements NodeListener {
       // The reserve offers no HTTP/2: a gRPC client that has negotiated it would not try another node.
       return await tls.accept(incoming.stream, {
         offersHttp2: !isInReserve,
+        localAddress: incoming.localAddress,
         admit: (cost) => this.#handshakes.admit(incoming.source, cost),
       });
     } finally {

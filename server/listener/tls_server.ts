@@ -51,7 +51,11 @@ export class TlsServer {
    */
   async accept(
     raw: ByteStream,
-    { offersHttp2, admit }: { readonly offersHttp2: boolean; readonly admit: Admit },
+    { offersHttp2, localAddress, admit }: {
+      readonly offersHttp2: boolean;
+      readonly localAddress?: string | undefined;
+      readonly admit: Admit;
+    },
   ): Promise<NegotiatedConnection> {
     const { requiresTls, tlsMode } = this.#credentials;
     const first = await readByte(raw);
@@ -64,6 +68,7 @@ export class TlsServer {
     // A connection that has ended during its wait fails here, and costs no handshake.
     const second = await readByte(raw);
     const stream = new TlsStream(raw);
+    if (localAddress !== undefined) this.#credentials.coverLocalAddress(localAddress);
     const certificates = this.#credentials.certificates!;
     const options = cachedTlsServerOptions(certificates);
     const secure = await stream.handshake(

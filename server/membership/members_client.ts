@@ -108,7 +108,7 @@ export async function sendMembersRequest(
       reason: "The node at this URL has data, but cannot start",
     };
   }
-  return parseMembersResult(text, headers);
+  return parseMembersResult(response, request);
 }
 
 /**
@@ -133,7 +133,7 @@ export async function servesWithoutToken(
 ): Promise<boolean> {
   const response = await fetchMembersEndpoint(url, request, {});
   return "text" in response &&
-    parseMembersResult(response.text, response.headers).kind === "responded";
+    parseMembersResult(response, request).kind === "responded";
 }
 
 async function fetchMembersEndpoint(
@@ -217,12 +217,18 @@ function memberListOfResponse(
 /** Extra time beyond the request's timeout, for the response to travel back. */
 export const RESPONSE_TRANSFER_ALLOWANCE_MS = 1_000;
 
-function parseMembersResult(text: string, headers: Headers): MembersResult {
+function parseMembersResult(
+  { text, headers }: { readonly text: string; readonly headers: Headers },
+  { credentials }: MembersClientOptions,
+): MembersResult {
   const from = parseNodeId(headers.get("raftkv-node") ?? "");
   const json = parseJson(text);
   const parsed = MEMBERS_SCHEMA.safeParse(json);
   if (parsed.success) {
-    const response = parsed.data as MembersAnswer;
+    // A node that requires TLS is reached by `https`, and so recognizes itself at an `http` URL too.
+    const members = parsed.data.members
+      .map((member) => ({ ...member, url: credentials?.secured(member.url) ?? member.url }));
+    const response = { ...parsed.data, members } as MembersAnswer;
     return { kind: "responded", response, list: memberListOfResponse(response, headers), from };
   }
   const failure = FAILURE_SCHEMA.safeParse(json);

@@ -77,7 +77,10 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
     onDropped: (peer) => options.push({ kind: "peer_down", peer }),
   });
   const tasks = [
-    { update: () => credentials?.coverUrls([options.url, ...loggedUrlsOf(options)]) },
+    {
+      update: () =>
+        [options.url, ...loggedUrlsOf(options)].forEach((url) => credentials?.coverUrl(url)),
+    },
     peers,
     startDiscoveryAndRemovalCheck(options, peers),
     new AdvertisedUrlUpdater({

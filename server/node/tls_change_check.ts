@@ -11,29 +11,34 @@ import { PORTLESS_NODE_URL, type StartContext } from "./start_mode.ts";
 /**
  * Checks a node that derives its certificates without `--tls-mode`.
  *
- * @param members The members in its log; null before that is read, when any earlier run counts.
- * @param url Its URL in the log, if it keeps that.
+ * @param logged The members in its log; null before that is read, when any earlier run counts.
+ * @param loggedUrl Its own URL among them.
  * @throws {ConfigError} if others may know it without that CA
  */
 export async function checkMayDeriveCa(
   { config, host: { disk: { vfs } } }: StartContext,
-  { members, url }: { readonly members: readonly Member[] | null; readonly url: string | null },
+  { logged, loggedUrl = "" }: {
+    readonly logged: readonly Member[] | null;
+    readonly loggedUrl?: string | undefined;
+  },
 ): Promise<void> {
-  const { dataDirectory: directory, join } = config;
+  const { dataDirectory: directory, url, join } = config;
   if (derivedTlsOf(config)?.isExplicit !== false || directory === null) return;
-  const wasLocal = members?.length === 1 && isPlainLocalUrl(members[0]!.url);
-  if (!wasLocal && await hasRunWithoutDerivedCa(directory, { vfs })) {
+  if (logged?.length === 1 && isPlainLocalUrl(logged[0]!.url)) return;
+  if (await hasRunWithoutDerivedCa(directory, { vfs })) {
     throw new ConfigError(
       "--tls-mode",
-      "Not set: This node has served without certificates from its secret, and they would lock out " +
-        "its clients. To keep certificate files, set --tls-cert, --tls-key and --tls-ca as before. " +
+      "Not set: Certificates from the secret may lock out the clients of this node, which last ran " +
+        "without them. If clients and peers trust the output of raftkv ca, set --tls-mode required. " +
+        "To keep certificate files, set --tls-cert, --tls-key and --tls-ca as before. " +
         PLAIN_TEXT_REMEDIES,
     );
   }
-  if (url?.startsWith("http:") && config.url === null && join.length === 0) {
+  // After `optional`, only an `https` URL in the settings shows that the clients have moved.
+  if (loggedUrl.startsWith("http:") && url === null && join.length === 0) {
     throw new ConfigError(
       "--tls-mode",
-      `Not set: The node requires TLS, but its cluster knows it as "${url}". ${PLAIN_TEXT_REMEDIES}`,
+      `Not set: The node requires TLS, but is known as "${loggedUrl}". ${PLAIN_TEXT_REMEDIES}`,
     );
   }
 }

@@ -79,13 +79,14 @@ Deno.test("with a CA file, commands refuse an http endpoint beyond loopback", as
 });
 
 Deno.test("an address without a scheme means https if a token would cross the network", () => {
-  const urlsOf = (env: Record<string, string>) => {
+  const urlsOf = (env: Record<string, string>, options = {}) => {
     const flags = { get() {}, all: () => ["10.0.0.1:1,127.0.0.2:1,[::1]:1,http://kv.test"] };
     const invocation = { flags, context: { env: (name: string) => env[name] } };
-    return [...new Set(endpointsOf(invocation as never))];
+    return [...new Set(endpointsOf(invocation as never, options))];
   };
   const rest = ["http://127.0.0.2:1", "http://[::1]:1", "http://kv.test"];
   assertEquals(urlsOf({ RAFTKV_SECRET: SECRET }), ["http://10.0.0.1:1", ...rest]);
+  assertEquals(urlsOf({}, { sendsToken: true }), ["https://10.0.0.1:1", ...rest]);
   for (const name of ["RAFTKV_TOKEN", "RAFTKV_TOKEN_FILE"]) {
     assertEquals(urlsOf({ [name]: "rkv_token" }), ["https://10.0.0.1:1", ...rest]);
   }

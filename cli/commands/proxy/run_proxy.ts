@@ -74,7 +74,7 @@ export async function runProxy(
   try {
     context.giveUpPermissions?.();
     const url = urlOfAddress(listener);
-    const endpoints = endpointsOf(invocation);
+    const endpoints = endpointsOf(invocation, { sendsToken: true });
     // Like a node, the proxy serves even if its output fails.
     await output.result({
       json: { url, endpoints },
@@ -102,7 +102,7 @@ function clientOptionsByToken(
   invocation: Invocation,
   note: (text: string) => void,
 ): (token: string | undefined) => ConnectOptions<TokenSource> {
-  const endpoints = endpointsOf(invocation);
+  const endpoints = endpointsOf(invocation, { sendsToken: true });
   const timeoutMs = parseDurationMsFlag(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const credentials = credentialsOf(invocation, endpoints);
   return (token) => {

@@ -3,10 +3,8 @@
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { createHash, X509Certificate } from "node:crypto";
 import { ConfigError, type RunningNode } from "@raftkv/server";
-import { deriveCa } from "@raftkv/embed";
-import { connectTls, peerChainOf } from "@raftkv/transport";
+import { deriveCa, RaftKV } from "@raftkv/embed";
 import { deriveAuthority } from "@raftkv/transport/issue";
-import type { TLSSocket } from "node:tls";
 import {
   type Flags,
   InProcessCluster,
@@ -14,21 +12,13 @@ import {
 } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
+import { certificateAt } from "./certificate_at.ts";
 
 const REQUIRED: Flags = { "tls-mode": "required" };
 const OTHER_SECRET = "another secret of 32 characters.";
 
 const httpsOf = (url: string) => url.replace("http:", "https:");
 const caOf = (site: InProcessCluster) => deriveCa(site.read("secret"));
-
-/** Returns the certificate of the node at a URL, or rejects unless `ca` accepts it for that host. */
-async function certificateAt(url: string, ca: string): Promise<X509Certificate> {
-  const signal = AbortSignal.timeout(60_000);
-  const socket = await connectTls(url, { ca, protocol: "http/1.1", signal });
-  const [own] = peerChainOf(socket as TLSSocket);
-  socket.destroy();
-  return new X509Certificate(own!);
-}
 
 async function urlsOf(site: InProcessCluster, node: RunningNode): Promise<string[]> {
   const { members } = await (await node.fetch(new Request(`${node.url}/cluster/members`))).json();
@@ -228,3 +218,30 @@ for (const urls of ["--cluster", "the listen address"]) {
     },
   );
 }
+
+Deno.test(
+  "a text gives one CA as a node's secret and in a file, whatever white space is around it",
+  heavy,
+  async () => {
+    const secret = ` ${OTHER_SECRET}\r\n`;
+    const options = { directory: ":memory:", listen: "127.0.0.1:0", tlsMode: "required" } as const;
+    await using kv = await RaftKV.open({ ...options, secret, onEvent() {} });
+    assertEquals(deriveCa(secret), deriveCa(OTHER_SECRET));
+    await certificateAt(kv.node.url, deriveCa(secret));
+  },
+);
+
+Deno.test(
+  "a node with TLS takes the place that was added for it under an http URL",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster({ flags: REQUIRED });
+    const first = await site.startAt("n1");
+    const kv = site.connect(first, { tls: { ca: caOf(site) } });
+    await kv.changeMembers({ add: [{ url: site.url("n2"), voter: false }] });
+    await site.startAt("n2", { join: first.url });
+    const expected = ["n1", "n2"].map((id) => httpsOf(site.url(id))).join();
+    await until(expected, async () => `${await urlsOf(site, first)}` === expected);
+    assertEquals((await kv.members()).members.map(({ role }) => role).sort(), ["learner", "voter"]);
+  },
+);

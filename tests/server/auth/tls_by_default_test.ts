@@ -1,7 +1,13 @@
 // Beyond loopback, a node uses plain text only if it is told to, and gets a derived CA only if that locks
 // nobody out.
 
-import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
+import {
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import { existsSync } from "@std/fs/exists";
 import { deriveCa, RaftKV } from "@raftkv/embed";
 import { startMember } from "@raftkv/embed/member";
@@ -13,7 +19,8 @@ import {
 } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
-import { EXPOSED_HOST } from "./exposed_host.ts";
+import { certificateAt } from "./certificate_at.ts";
+import { EXPOSED_HOST, OWN_ADDRESS } from "./exposed_host.ts";
 
 const SECRET = "a secret that has 32 characters.";
 const REMEDIES = /--tls-mode off.*--tls-mode optional.*raftkv ca/;
@@ -99,18 +106,24 @@ async function assertLockoutRefused(
   assertMatch((await assertRejects(() => starting, ConfigError, problem)).message, REMEDIES);
 }
 
-Deno.test("a new node beyond loopback serves only TLS, and plain probes", heavy, async () => {
-  await using site = new InProcessCluster();
-  const flags = { listen: `0.0.0.0:${site.port("n1")}`, data: ":memory:", ...site.closed };
-  const config = loadNodeConfig({ flags, env: { RAFTKV_SECRET: SECRET }, file: null });
-  const node = await startNodeOn(EXPOSED_HOST, { ...config, isSecretRandom: true });
-  await using _ = { [Symbol.asyncDispose]: () => node.close() };
-  const [url, token] = [site.url("n1"), site.root];
-  const tls = { ca: deriveCa(SECRET) };
-  await site.connect({ url: url.replace("http", "https") }, { token, tls }).put("a", 1);
-  assertEquals(await outcomeOf(site.connect({ url }, { token }).get("a")), "tls_required");
-  assertEquals(await (await fetch(`${url}/readyz`)).json(), { status: "ok" });
-});
+Deno.test(
+  "a new node beyond loopback serves only TLS for its addresses, and plain probes",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const flags = { listen: `0.0.0.0:${site.port("n1")}`, data: ":memory:", ...site.closed };
+    const config = loadNodeConfig({ flags, env: { RAFTKV_SECRET: SECRET }, file: null });
+    const node = await startNodeOn(EXPOSED_HOST, { ...config, isSecretRandom: true });
+    await using _ = { [Symbol.asyncDispose]: () => node.close() };
+    const [url, token] = [site.url("n1"), site.root];
+    const tls = { ca: deriveCa(SECRET) };
+    await site.connect({ url: url.replace("http", "https") }, { token, tls }).put("a", 1);
+    assertEquals(await outcomeOf(site.connect({ url }, { token }).get("a")), "tls_required");
+    assertEquals(await (await fetch(`${url}/readyz`)).json(), { status: "ok" });
+    const certificate = await certificateAt(url.replace("http", "https"), tls.ca);
+    assertStringIncludes(certificate.subjectAltName!, `IP Address:${OWN_ADDRESS}`);
+  },
+);
 
 for (const past of ["plain text", "certificate files"]) {
   Deno.test(
@@ -125,6 +138,9 @@ for (const past of ["plain text", "certificate files"]) {
       await assertLockoutRefused(serve(site, { restore: site.path("any.backup") }));
       await assertLockoutRefused(serve(site));
       await serve(site, { "tls-mode": "optional" });
+      // A downgrade from here would leave the same directory.
+      await assertLockoutRefused(serve(site), "is known as");
+      await serve(site, { advertise: "https://kv.test" });
       await serve(site);
       await serve(site, before);
       await assertLockoutRefused(serve(site));
@@ -153,7 +169,7 @@ Deno.test("a member whose only URL is an http one in its log needs --tls-mode", 
   const kv = site.connect(await site.startAt("n1"));
   await kv.changeMembers({ add: [{ url: "http://127.0.0.1:1", voter: false }] });
   await site.stop("n1");
-  await assertLockoutRefused(serve(site), `knows it as "${site.url("n1")}"`);
+  await assertLockoutRefused(serve(site), `is known as "${site.url("n1")}"`);
   await serve(site, { "tls-mode": "required" });
   await serve(site);
 });
