@@ -1,8 +1,8 @@
 // Settings of the last release, by flag, by variable and by field of the configuration file, with the
 // configuration that they give. `reference_test.ts` checks that no setting is missing.
 
-import { assertEquals, assertObjectMatch } from "@std/assert";
-import { loadNodeConfig } from "@raftkv/server";
+import { assertEquals, assertObjectMatch, assertThrows } from "@std/assert";
+import { ConfigError, loadNodeConfig } from "@raftkv/server";
 
 /** A setting: its flag, its variable, its field, and a text for it. */
 type Setting = readonly [flag: string, variable: string, field: string, text: string];
@@ -16,6 +16,9 @@ interface Case {
 /** The secret has no flag, because every user of the machine can read flags. */
 const SECRET: Setting = ["", "RAFTKV_SECRET", "secret", "a secret of the members"];
 
+/** The changelog's step for a cluster that keeps plain text beyond loopback. */
+const PLAIN_TEXT: Setting = ["tls-mode", "RAFTKV_TLS_MODE", "tlsMode", "off"];
+
 const CASES: Readonly<Record<string, Case>> = {
   "a member of a new cluster": {
     settings: [
@@ -25,6 +28,7 @@ const CASES: Readonly<Record<string, Case>> = {
       ["data", "RAFTKV_DATA", "data", "/srv/raftkv"],
       ["cluster", "RAFTKV_CLUSTER", "cluster", "n1=http://a.test:1,n2=http://b.test:1"],
       SECRET,
+      PLAIN_TEXT,
     ],
     config: {
       id: "n2",
@@ -40,6 +44,7 @@ const CASES: Readonly<Record<string, Case>> = {
     settings: [
       ["join", "RAFTKV_JOIN", "join", "http://a.test:1,http://b.test:1"],
       ["replaces", "RAFTKV_REPLACES", "replaces", "n3"],
+      PLAIN_TEXT,
     ],
     config: { join: ["http://a.test:1", "http://b.test:1"], replaces: "n3" },
   },
@@ -110,6 +115,15 @@ for (const [name, { settings, config }] of Object.entries(CASES)) {
     }
   });
 }
+
+Deno.test("the last release's settings with http URLs beyond loopback are refused with the changelog's step", () => {
+  for (const { settings } of Object.values(CASES)) {
+    if (!settings.includes(PLAIN_TEXT)) continue;
+    const old = settings.filter((setting) => setting !== PLAIN_TEXT);
+    const env = Object.fromEntries(old.map(([, variable, , text]) => [variable, text]));
+    assertThrows(() => loadNodeConfig({ ...NOTHING, env }), ConfigError, "set --tls-mode off");
+  }
+});
 
 Deno.test("a config file in the last release's format may give numeric settings as JSON numbers", () => {
   const file = { path: "node.json", text: '{"heartbeatMs": 50, "connectionsMax": 11}' };
