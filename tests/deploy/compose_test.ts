@@ -165,7 +165,7 @@ Deno.test(
       },
     );
     await t.step(
-      "the nodes of deploy/compose.yaml start secured, are healthy with TLS, and load renewed certificates",
+      "the nodes of deploy/compose.yaml start secured, are healthy with TLS, and keep their secrets",
       async () => {
         const scenario = new URL("./closed_scenario.ts", import.meta.url);
         await runScenario(scenario, stageOf("deploy/compose.yaml"));

@@ -137,6 +137,15 @@ export class Engine {
     return new Container(program, { user, variables });
   }
 
+  /** Runs the services that must have completed before a service starts. */
+  async runDependenciesOf(service: string): Promise<void> {
+    for (const name of Object.keys(this.#services[service]?.depends_on ?? {})) {
+      await this.runDependenciesOf(name);
+      const { code, output } = await (await this.start(name)).ended();
+      if (code !== 0) throw new Error(`The service ${name} has failed: ${output}`);
+    }
+  }
+
   /** Gives a service its network, once, and opens its ports on this side. */
   async #connect(name: string, { ports }: Service): Promise<void> {
     if (this.#networked.has(name)) return;

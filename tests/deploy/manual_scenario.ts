@@ -6,6 +6,12 @@ import { connect } from "@raftkv/client";
 import { readBlocks } from "../support/harness/checkout.ts";
 import { until } from "../support/harness/until.ts";
 import { type Answer, ask, type Question } from "./ask.ts";
+import {
+  assertSecondRefused,
+  clientsWithoutRetry,
+  untilAllUse,
+  whileCalling,
+} from "./credentials.ts";
 import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
 import type { Installation } from "./installation.ts";
 
@@ -26,7 +32,7 @@ try {
   assertMatch(await followThrough("token create"), /"value":"yes"/);
   await checkRefusalsTellNothing();
   await operate("cp -r pki old");
-  blocks.unshift(...readBlocks("docs/security.md", "Change the CA or the cluster secret"));
+  blocks.unshift(...readBlocks("docs/security.md", "Change the cluster secret"));
   await changeCredentials();
   blocks.push(...readBlocks("docs/upgrading.md"));
   await upgrade();
@@ -103,39 +109,23 @@ function refusalsOf(url: string, key: string): Promise<Answer[]> {
   );
 }
 
-/** Each request has a handshake of its own and one attempt. */
 async function changeCredentials(): Promise<void> {
   const caller = { ca: fileOf("pki/ca.crt"), token: fileOf("shop.token") };
-  const clients = endpoints.map((url, index) => async (value: number) => {
-    const key = `${url}/v1/kv/shop/${index}`;
-    const put = await ask(key, { ...caller, method: "PUT", body: { value } });
-    assert(put.status < 300, put.text);
-    const { text } = await ask(key, caller);
-    assertEquals(JSON.parse(text).value, value, text);
+  const clients = clientsWithoutRetry(caller);
+  const step = (text: string, parts: readonly string[] = []) =>
+    untilAllUse(["certificates", "secret", ...parts], () => followThrough(text));
+  await whileCalling(clients, async () => {
+    await step("> pki/next");
+    caller.ca = fileOf("pki/ca.crt");
   });
-  const step = async (text: string, parts: readonly string[] = []) => {
-    const before = HOSTS.map((host) => logOf(host).length);
-    await followThrough(text);
-    for (const part of ["certificates", "secret", ...parts]) {
-      await until(
-        `all nodes to use the new ${part}`,
-        () => HOSTS.every((host, at) => logOf(host).includes(`uses the new ${part}`, before[at])),
-      );
-    }
-  };
-  await underLoad(clients, async () => {
-    await step("raftkv certs next");
-    caller.ca = fileOf("both.crt");
-  });
-  await underLoad(clients, async () => {
-    await step("node.pem");
-    await step("mv next pki", ["root token"]);
+  await whileCalling(clients, async () => {
+    await step("cat pki/next pki/secret");
+    await step("mv pki/next", ["root token"]);
     caller.ca = fileOf("pki/ca.crt");
   });
   for (const host of HOSTS) assertNotMatch(logOf(host), /keeps the old/);
 }
 
-/** The restarts end the links that were made with the old secret. */
 async function upgrade(): Promise<void> {
   const tls = { ca: fileOf("pki/ca.crt") };
   await using kv = connect({ endpoints, token: fileOf("shop.token"), tls });
@@ -144,26 +134,12 @@ async function upgrade(): Promise<void> {
     await kv.increment("shop/visits");
     acknowledged += 1;
   };
-  await underLoad([increment], () => followThrough("systemctl restart"));
+  await whileCalling([increment], () => followThrough("systemctl restart"));
   assertEquals((await kv.get("shop/visits"))?.value, acknowledged);
   for (const host of HOSTS) {
     assertNotMatch(logOf(host), /uses the new/);
     await until("both links", () => new Set(logOf(host).match(/connected to n\d/g)).size === 2);
   }
-}
-
-/** Calls each client again and again during `work`, and once after it. None may fail. */
-async function underLoad(
-  clients: readonly ((round: number) => Promise<void>)[],
-  work: () => Promise<unknown>,
-): Promise<void> {
-  let isDone = false;
-  const loops = clients.map(async (client) => {
-    let round = 0;
-    while (!isDone) await client(round++);
-    await client(round);
-  });
-  await Promise.all([...loops, work().finally(() => isDone = true)]);
 }
 
 async function checkOldClientsRefused(): Promise<void> {
@@ -175,22 +151,9 @@ async function checkOldClientsRefused(): Promise<void> {
   }
 }
 
-/** n2 trusts both authorities and has one old credential at a time, so the others must refuse it. */
+/** n2 accepts both secrets and uses the old one, so it is the others that refuse it. */
 async function checkOldPeersRefused(): Promise<void> {
-  const cases = [["old", "pki", /no connection.*(?:: 401|certificate)/i], [
-    "pki",
-    "old",
-    /bad_proof/,
-  ]] as const;
-  for (const [certificate, secret, reason] of cases) {
-    await operate(`
-      send 2 ca.crt < both.crt
-      cat ${certificate}/n2.crt ${certificate}/n2.key | send 2 node.pem
-      send 2 secret < ${secret}/secret
-      ssh root@10.0.0.2 systemctl restart raftkv`);
-    await until(`n2 to log ${reason}`, () => reason.test(logOf(HOSTS[1])));
-    assertEquals((await ask("http://10.0.0.2:8001/readyz")).status, 503);
-    assertNotMatch(logOf(HOSTS[1]), /connected to/);
-  }
+  await operate("cat old/secret pki/secret | send 2 secret");
+  await assertSecondRefused(/no connection.*(?:: 401|certificate)/i);
   await operate("send 2 secret < pki/secret; ready 2");
 }
