@@ -3,12 +3,14 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";
+import { deriveCa } from "@raftkv/server/derived-ca";
 import { readBlocks } from "../support/harness/checkout.ts";
 import type { Project } from "../support/harness/install/project.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 
+export const SECRET = "the-secret-of-the-test-which-is-long-enough";
 export const ROOT_TOKEN = "the-root-token-of-the-test";
 
 export type Variables = Readonly<Record<string, string>>;
@@ -34,7 +36,8 @@ export function guideBlock(has: string): string {
   return found[0]!;
 }
 
-export const SECRETS: string = guideBlock("FIRST_SECRET");
+/** The guide's first lines, and the mode that is the default at its addresses, but not on loopback. */
+export const SECRETS = `${guideBlock("FIRST_SECRET")}\nexport RAFTKV_TLS_MODE=required`;
 
 /** Returns the lines of a host that has `RAFTKV_JOIN`. */
 export function joining(host: number): string {
@@ -61,6 +64,9 @@ export async function sign(url: string, text: string, origin = url): Promise<num
 /** The copies of the app, by the numbers 1 to 3 of their hosts. */
 export class GuestbookHosts implements AsyncDisposable {
   readonly copies = new Map<number, Program>();
+  /** The scheme with which the test reaches the members. */
+  scheme: "http" | "https" = "http";
+  readonly ca: string = deriveCa(SECRET);
   readonly #project: Project;
   readonly #stack = new AsyncDisposableStack();
   readonly #ports = this.#stack.use(new Ports()).numbers;
@@ -75,13 +81,14 @@ export class GuestbookHosts implements AsyncDisposable {
   }
 
   memberUrl(host: number): string {
-    return `http://127.0.0.${host}:${this.#ports[1]}`;
+    return `${this.scheme}://127.0.0.${host}:${this.#ports[1]}`;
   }
 
   /** Returns a client with the root token, for the members of these hosts. */
   connect(...hosts: readonly number[]): Kv {
     const endpoints = hosts.map((host) => this.memberUrl(host));
-    return connect({ endpoints, discover: false, token: ROOT_TOKEN, timeoutMs: 60_000 });
+    const tls = this.scheme === "https" ? { tls: { ca: this.ca } } : {};
+    return connect({ endpoints, discover: false, token: ROOT_TOKEN, timeoutMs: 60_000, ...tls });
   }
 
   /** Returns lines of the guide with the addresses of these hosts. */
@@ -99,7 +106,7 @@ export class GuestbookHosts implements AsyncDisposable {
         ...this.#project.env,
         PORT: `${this.#ports[0]}`,
         RAFTKV_DATA: `host-${host}`,
-        FIRST_SECRET: "the-secret-of-the-test",
+        FIRST_SECRET: SECRET,
         SECOND_SECRET: ROOT_TOKEN,
         ...env,
       },

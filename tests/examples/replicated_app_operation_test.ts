@@ -3,6 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { Project } from "../support/harness/install/project.ts";
+import { until } from "../support/harness/until.ts";
 import { LINUX, needs } from "../support/needs.ts";
 import {
   GuestbookHosts,
@@ -10,6 +11,7 @@ import {
   joining,
   printed,
   ROOT_TOKEN,
+  SECRET,
   SECRETS,
   type Variables,
   Visitors,
@@ -43,16 +45,9 @@ Deno.test(
   },
 );
 
-function tlsOf(host: number): Variables {
-  return {
-    RAFTKV_TLS_CERT: `pki/n${host}.crt`,
-    RAFTKV_TLS_KEY: `pki/n${host}.key`,
-    RAFTKV_TLS_CA: "pki/ca.crt",
-  };
-}
-
-function joiningWithTls(host: number): string {
-  return joining(host).replaceAll("http:", "https:");
+/** Returns lines of the guide as for a cluster that has no TLS, or is getting it. */
+function plain(lines: string, mode: "off" | "optional" = "off"): string {
+  return lines.replaceAll("https:", "http:").replace("TLS_MODE=required", `TLS_MODE=${mode}`);
 }
 
 class Operator {
@@ -70,9 +65,9 @@ class Operator {
   }
 
   async grow(): Promise<void> {
-    await this.#start(1, FIRST);
+    await this.#start(1, plain(FIRST));
     await Promise.all([2, 3].map(async (host) => {
-      await printed(await this.#start(host, joining(host)), "became a voter");
+      await printed(await this.#start(host, plain(joining(host))), "became a voter");
     }));
     const lines = [...this.#hosts.copies.values()].flatMap(({ stdout }) => stdout.split("\n"));
     assertEquals(lines.filter((line) => /WARN|ERROR/.test(line) && !SLOWNESS.test(line)), []);
@@ -82,7 +77,7 @@ class Operator {
     for (const host of [1, 2, 3]) {
       await this.#stop(host);
       Deno.removeSync(`${this.#project.path}/host-${host}`, { recursive: true });
-      await this.#hosts.start(host, joining(host));
+      await this.#hosts.start(host, plain(joining(host)));
       await using kv = this.#hosts.connect(host);
       const { members } = await kv.members({ consistency: "stale" });
       assertEquals(members.map(({ role }) => role), ["voter", "voter", "voter"]);
@@ -91,23 +86,26 @@ class Operator {
   }
 
   async addTls(): Promise<void> {
-    const names = [1, 2, 3, 4].map((host) => `n${host}=127.0.0.${host}`);
-    await this.#project.run(`${RAFTKV} certs pki ${names.join(" ")}`);
     for (const host of [3, 2, 1]) {
       await this.#stop(host);
-      await this.#start(host, joining(host), { ...tlsOf(host), RAFTKV_TLS_MODE: "optional" });
+      await this.#start(host, plain(joining(host), "optional"));
     }
+    this.#hosts.scheme = "https";
     for (const host of [3, 2, 1]) {
       await this.#stop(host);
-      await this.#start(host, joiningWithTls(host), tlsOf(host));
+      await this.#start(host, joining(host));
     }
+    await until(
+      "a member list with https",
+      async () => (await this.#members()).every(({ url }) => url.startsWith("https:")),
+    );
     assertEquals(this.#visitors.failed, []);
   }
 
   async replaceHost(): Promise<void> {
     await this.#stop(3);
     const replaced = (await this.#members()).find(({ url }) => url.includes("127.0.0.3"))!;
-    await this.#start(4, joiningWithTls(4), { ...tlsOf(4), RAFTKV_REPLACES: replaced.id });
+    await this.#start(4, joining(4), { RAFTKV_REPLACES: replaced.id });
     const hostnames = (await this.#members()).map(({ url }) => new URL(url).hostname);
     assertEquals(hostnames.sort(), ["127.0.0.1", "127.0.0.2", "127.0.0.4"]);
   }
@@ -121,7 +119,7 @@ class Operator {
       assertEquals((await this.#hosts.copies.get(host)!.ended).code, 1);
     }
     await this.#stop(1);
-    await this.#start(1, joiningWithTls(1), tlsOf(1));
+    await this.#start(1, joining(1));
   }
 
   async restore(): Promise<void> {
@@ -131,12 +129,13 @@ class Operator {
     // The backup knows the first host by a URL with TLS.
     await Promise.all(
       [1, 2, 3].map((host) =>
-        this.#hosts.start(host, joining(host), {
+        this.#hosts.start(host, plain(joining(host)), {
           RAFTKV_DATA: `restored-${host}`,
           RAFTKV_RESTORE: "monday.backup",
         })
       ),
     );
+    this.#hosts.scheme = "http";
     await using kv = this.#hosts.connect(2);
     const notes = await Array.fromAsync(
       kv.list({ prefix: "deno/default/'notes'/" }),
@@ -159,9 +158,9 @@ class Operator {
 
   /** Runs a command against the first host, which has TLS by now. */
   #raftkv(command: string): Promise<string> {
-    const endpoint = this.#hosts.memberUrl(1).replace("http:", "https:");
+    const endpoint = this.#hosts.memberUrl(1);
     const variables =
-      `RAFTKV_ENDPOINTS=${endpoint} RAFTKV_TOKEN=${ROOT_TOKEN} RAFTKV_CACERT=pki/ca.crt`;
+      `RAFTKV_ENDPOINTS=${endpoint} RAFTKV_TOKEN=${ROOT_TOKEN} RAFTKV_SECRET=${SECRET}`;
     return this.#project.run(`${variables} ${RAFTKV} ${command}`);
   }
 

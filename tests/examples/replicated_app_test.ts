@@ -1,6 +1,7 @@
 // Follows "Run a web app as a cluster" of the embedding guide, in a project outside the checkout.
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ask } from "../deploy/ask.ts";
 import { Project } from "../support/harness/install/project.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { killGroup } from "../support/harness/process_group.ts";
@@ -51,7 +52,8 @@ Deno.test(
       "an app instance whose node is removed from the cluster exits with code 1": () =>
         removeMember(hosts),
       "a note that a stop cuts off gets a 503": () => cutOffNote(hosts),
-      "an app instance serves its embedded node's port over TLS": () => useTls(project, hosts),
+      "an app instance serves its embedded node's port with certificate files": () =>
+        useTls(project, hosts),
     };
     for (const [name, step] of Object.entries(steps)) if (!await t.step(name, step)) return;
   },
@@ -83,16 +85,16 @@ async function runThreeCopies({ path, env }: Project, line: string): Promise<voi
 }
 
 async function grow(hosts: GuestbookHosts, visitors: Visitors): Promise<void> {
-  const statusOfMember = async () => {
-    const response = await fetch(`${hosts.memberUrl(1)}/v1/kv`);
-    await response.body?.cancel();
-    return response.status;
-  };
-  for (const lines of [ALONE, `${SECRETS}\n${guideBlock("HOST=10.0.0.1")}`]) {
+  const starts = [["http", ALONE], [
+    "https",
+    `${SECRETS}\n${guideBlock("HOST=10.0.0.1")}`,
+  ]] as const;
+  for (const [scheme, lines] of starts) {
     await visitors.remove(1);
     if (hosts.copies.has(1)) await hosts.stop(1);
     await hosts.start(1, lines);
-    assertEquals(await statusOfMember(), 401);
+    hosts.scheme = scheme;
+    assertEquals((await ask(`${hosts.memberUrl(1)}/v1/kv`, { ca: hosts.ca })).status, 401);
     visitors.add(1);
     await visitors.progress();
   }
@@ -226,6 +228,6 @@ async function useTls(project: Project, hosts: GuestbookHosts): Promise<void> {
   const files = "RAFTKV_TLS_CERT=pki/n1.crt RAFTKV_TLS_KEY=pki/n1.key RAFTKV_TLS_CA=pki/ca.crt";
   const line = `${files} RAFTKV_DATA=secure HOST=10.0.0.3 ${ALONE.replace(".1:", ".3:")}`;
   const copy = await hosts.start(3, line);
-  assertStringIncludes(copy.stdout, hosts.memberUrl(3).replace("http", "https"));
+  assertStringIncludes(copy.stdout, hosts.memberUrl(3));
   assertEquals(await sign(hosts.appUrl(3), "secure"), 303);
 }
