@@ -38,8 +38,7 @@ Deno.test(
     kubernetes.startControllers(["statefulset", "serviceaccount", "pvc-protection"]);
     const run = (lines: string) =>
       shell(
-        `raftkv() { "${Deno.execPath()}" run -A "${CHECKOUT}cli/main.ts" "$@"; }
-      kubectl() { command kubectl --kubeconfig "${kubeconfig}" --cache-dir cache "$@"; }
+        `kubectl() { command kubectl --kubeconfig "${kubeconfig}" --cache-dir cache "$@"; }
       ${withoutContainers(lines)}`,
         directory.path,
       );

@@ -41,8 +41,7 @@ Deno.exit(0);
 async function createSecret(): Promise<void> {
   const mode = template.volumes[0].secret.defaultMode.toString(8);
   const script = `
-    raftkv() { "${Deno.execPath()}" -A "${image.root}/raftkv.js" "$@"; }
-    ${start.split("\n")[0]}
+    ${start.split("\nkubectl ")[0]}
     install -D -m ${mode} -g ${fsGroup} -t secret ${
     start.match(/(?<=--from-file=)\S+/g)?.join(" ")
   }`;
@@ -67,6 +66,8 @@ async function raftkv(host: string, args: readonly string[]): Promise<string> {
 
 /** Asks by the name of the service for clients, which the certificate must have. */
 async function checkClosed(): Promise<void> {
+  const [, command = "", file = ""] = /raftkv\.js (.*) > (\S+)/.exec(start) ?? [];
+  Deno.writeTextFileSync(`${volumes}/${file}`, await raftkv(first, command.split(" ")));
   const service = "kv.raftkv.svc:8001";
   const curl = `curl -sS --cacert pki/ca.crt --resolve ${service}:${engine.addressOf(first)}`;
   assertMatch(await shell(`${curl} http://${service}/kv/name`, volumes), /tls_required/);
