@@ -7,33 +7,48 @@ import { backUpByHand, monitoringToken, secureOneNode } from "./drills/everyday.
 import { allVolumes, deletedByMistake, wrongMoment } from "./drills/going_back.ts";
 import { oneVolumeTwice, twoVolumes } from "./drills/lost_volumes.ts";
 import { ManualCluster } from "./drills/manual_cluster.ts";
-import { replaceThirdHost } from "./drills/new_host.ts";
+import { replaceHostWithFiles, replaceThirdHost } from "./drills/new_host.ts";
+import { changeOwnCa, moveToOwnCa } from "./drills/own_ca.ts";
 import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
 import type { Installation } from "./installation.ts";
 
-const DRILLS = [
-  secureOneNode,
-  monitoringToken,
-  backUpByHand,
-  badRenewal,
-  oneVolumeTwice,
-  twoVolumes,
-  deletedByMistake,
-  wrongMoment,
-  allVolumes,
-  // It comes last, since the others need the third host.
-  replaceThirdHost,
-];
+/** The drills, by the source of their cluster's certificates. */
+const DRILLS = {
+  secret: [
+    secureOneNode,
+    monitoringToken,
+    backUpByHand,
+    oneVolumeTwice,
+    twoVolumes,
+    deletedByMistake,
+    wrongMoment,
+    allVolumes,
+    // It comes last, since the others need the third host.
+    replaceThirdHost,
+  ],
+  files: [badRenewal, changeOwnCa, replaceHostWithFiles],
+};
 
-const { checkout, blocks, only }: Installation & { only?: string } = JSON.parse(Deno.args[0] ?? "");
-const chosen = DRILLS.filter(({ name }) => only?.split(",").includes(name) ?? true);
-assert(chosen.length > 0, `DRILL must be one of ${DRILLS.map(({ name }) => name).join(", ")}`);
+/** Input of the scenario, as JSON in its first argument. */
+export interface Drills extends Installation {
+  readonly certificates: keyof typeof DRILLS;
+  /** The names of the drills to run, separated by commas. */
+  readonly only?: string | undefined;
+}
+
+const { checkout, blocks, certificates, only }: Drills = JSON.parse(Deno.args[0] ?? "");
+const names = Object.values(DRILLS).flat().map(({ name }) => name);
+const wanted = only?.split(",") ?? names;
+assert(wanted.every((name) => names.includes(name)), `DRILL must be one of ${names.join(", ")}`);
+const chosen = DRILLS[certificates].filter(({ name }) => wanted.includes(name));
+if (chosen.length === 0) Deno.exit(0);
 
 await bootHosts(checkout);
 try {
   const count = blocks.findIndex((block) => block.includes("systemctl enable")) + 1;
   await operate(blocks.slice(0, count).join("\n"));
   const cluster = new ManualCluster(checkout);
+  if (certificates === "files") await moveToOwnCa(cluster);
   for (const drill of chosen) {
     console.error(`drill ${drill.name}`);
     await drill(cluster);

@@ -6,28 +6,29 @@ import type { ManualCluster } from "./manual_cluster.ts";
 
 /** The operator secures a node on their own machine: TLS, tokens, a client certificate, the audit. */
 export async function secureOneNode(cluster: ManualCluster): Promise<void> {
-  const follow = (text: string, edit?: (lines: string) => string) =>
-    cluster.follow("docs/security.md", text, edit);
+  const follow = (text: string) => cluster.follow("docs/security.md", text);
   await operate(`export -p > /run/cluster_shell
     unset RAFTKV_ENDPOINTS RAFTKV_CACERT RAFTKV_TOKEN_FILE
     mkdir one_node && cd one_node`);
 
-  const inBackground = `deno run -A "$BUNDLE" $1 > node.log 2>&1 & echo $! > node.pid
-    until curl -fs http://127.0.0.1:8001/readyz; do sleep 0.1; done`;
-  const status = await follow(
-    "raftkv serve",
-    (lines) => lines.replace(/^raftkv (serve .*)$/m, inBackground),
-  );
+  // The manual has these settings in its text.
+  const status = await operate(`openssl rand -hex 32 > secret
+    raftkv certs own n1=localhost
+    deno run -A "$BUNDLE" serve --tls-mode required --secret-file secret --tls-ca own/ca.crt \\
+      > node.log 2>&1 & echo $! > node.pid
+    until curl -fs http://127.0.0.1:8001/readyz; do sleep 0.1; done
+    raftkv ca --secret-file secret > ca.crt
+    raftkv status --cacert ca.crt`);
   assertMatch(status, /n1 .*leader/);
 
-  await operate("export RAFTKV_CACERT=pki/ca.crt");
+  await operate("export RAFTKV_CACERT=ca.crt");
   await follow("raftkv auth enable");
   const refusal = await operate("raftkv get shop/open --token-file shop.token --json || true");
   assertStringIncludes(refusal, "unauthenticated");
 
   await follow("raftkv token bind");
   await operate(`RAFTKV_TOKEN= raftkv put billing/open yes \\
-    --client-cert pki/billing.crt --client-key pki/billing.key`);
+    --client-cert own/billing.crt --client-key own/billing.key`);
 
   assertMatch(await follow("raftkv audit enable"), /root.*put.*shop\/open/);
   await operate("kill $(cat node.pid); cd ..; unset RAFTKV_TOKEN; . /run/cluster_shell");

@@ -38,12 +38,16 @@ export class ManualCluster {
     return operate(edit(blocks[0]!));
   }
 
+  /** Reads a file of the operator. */
+  read(path: string): string {
+    return Deno.readTextFileSync(`${this.#admin}/${path}`).trim();
+  }
+
   /** Returns a new client with the root token. */
   root(): Client {
-    const read = (name: string) => Deno.readTextFileSync(`${this.#admin}/pki/${name}`).trim();
     const endpoints = HOSTS.map((host) => `https://${host}:8001`);
-    const tls = { ca: read("ca.crt") };
-    return connect({ endpoints, token: read("root.token"), tls, timeoutMs: 60_000 });
+    const tls = { ca: this.read("pki/ca.crt") };
+    return connect({ endpoints, token: this.read("pki/root.token"), tls, timeoutMs: 60_000 });
   }
 
   /** Kills the node of a host, and deletes its data directory. */
