@@ -53,10 +53,15 @@ export function unpackRelease(commit: string, directory: string): string {
  * @param entry The path of the module in the release.
  */
 export async function importBundled<Module>(main: string, entry: string): Promise<Module> {
+  return await import(await bundleModule(main, entry));
+}
+
+/** Writes the bundle of {@linkcode importBundled}, and returns its URL. */
+export async function bundleModule(main: string, entry: string): Promise<string> {
   const output = `${entry.replaceAll("/", "_")}.js`;
   const cwd = fileURLToPath(new URL("..", main));
   await runOrThrow(Deno.execPath(), ["bundle", "--quiet", "--output", output, entry], { cwd });
-  return await import(new URL(`../${output}`, main).href);
+  return new URL(`../${output}`, main).href;
 }
 
 /** Unpacks a release into a folder that is gone when the work is done. */

@@ -4,7 +4,7 @@
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { z } from "zod";
-import { read } from "../support/harness/checkout.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
 
 const SERVICE = z.strictObject({
   build: z.string(),
@@ -39,9 +39,9 @@ const FILE = z.strictObject({
   "x-environment": z.unknown(),
 });
 
-/** Reads the services of a file of the checkout, by their names. */
-export function readServices(path: string): Readonly<Record<string, Service>> {
-  const text = read(path);
+/** Reads the services of a file of the checkout or of a release, by their names. */
+export function readServices(path: string, root = CHECKOUT): Readonly<Record<string, Service>> {
+  const text = Deno.readTextFileSync(join(root, path));
   const { services, volumes } = FILE.parse(parse(text, { merge: true }));
   for (const [name, service] of Object.entries(services)) {
     if (join(dirname(path), service.build) !== ".") {

@@ -48,6 +48,10 @@ export function operate(lines: string): Promise<string> {
 
 /** Returns what the node of a host has logged since its last start. */
 export function logOf(host: string): string {
-  const pid = Deno.readTextFileSync(`/run/hosts/${host}`);
-  return Deno.readTextFileSync(`/proc/${pid}/root/var/log/raftkv`);
+  return Deno.readTextFileSync(pathOn(host, "/var/log/raftkv"));
+}
+
+/** Returns the path at which the scenario sees a file of a host. */
+export function pathOn(host: string, path: string): string {
+  return `/proc/${Deno.readTextFileSync(`/run/hosts/${host}`)}/root${path}`;
 }

@@ -2,9 +2,13 @@
 
 import { cpSync } from "node:fs";
 import { dirname } from "node:path";
+import { LAST_RELEASE, unpackRelease } from "../compat/release.ts";
 import { CHECKOUT, readBlocks } from "../support/harness/checkout.ts";
+import { blocksOf } from "../support/harness/code_blocks.ts";
 import { copyContext } from "./image.ts";
 import { shell } from "./namespaces.ts";
+
+const GUIDE = "docs/deployment.md";
 
 /** The input of a scenario that follows the guide. */
 export interface Installation {
@@ -19,7 +23,18 @@ export async function prepareInstallation(directory: string): Promise<Installati
   const checkout = `${directory}/raftkv`;
   copyContext(CHECKOUT, checkout);
   cpSync(`${CHECKOUT}deploy`, `${checkout}/deploy`, { recursive: true });
-  const [bundle, ...blocks] = readBlocks("docs/deployment.md");
+  return await bundleIn(checkout, readBlocks(GUIDE));
+}
+
+/** The same for the last release and its guide. Its operator's directory is that of the checkout. */
+export async function prepareLastRelease(directory: string): Promise<Installation> {
+  const checkout = `${directory}/release`;
+  unpackRelease(LAST_RELEASE, checkout);
+  const guide = new Map([[GUIDE, Deno.readTextFileSync(`${checkout}/${GUIDE}`)]]);
+  return await bundleIn(checkout, blocksOf(guide).map(({ text }) => text));
+}
+
+async function bundleIn(checkout: string, [bundle, ...blocks]: string[]): Promise<Installation> {
   await shell(`PATH="${dirname(Deno.execPath())}:$PATH"\n${bundle}`, checkout);
   return { checkout, blocks };
 }
