@@ -1,13 +1,13 @@
 // Marks a data directory whose node had certificates from the cluster secret when it last ran. The log
 // cannot tell that: the URLs are the same with certificate files.
 //
-// The file `derived-ca` is empty. It is written before the file `incarnation`.
+// The file `derived-ca` is empty. It is written before the file `incarnation`, and moved aside after it.
 
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import { openExistingDirectory, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
 import { INCARNATION_FILE_NAME } from "./incarnation.ts";
 
-const DERIVED_CA_FILE_NAME = "derived-ca";
+export const DERIVED_CA_FILE_NAME = "derived-ca";
 
 /** Durably records whether the node of this data directory runs with a derived CA. */
 export async function writeHasDerivedCa(

@@ -8,6 +8,7 @@
  * @module
  */
 
+import { DERIVED_CA_FILE_NAME } from "../directory/derived_ca_marker.ts";
 import { INCARNATION_FILE_NAME } from "../directory/incarnation.ts";
 import type { NodeIdentity } from "../identity.ts";
 import { openStoreInLockedDirectory } from "../open_store.ts";
@@ -16,7 +17,7 @@ import type { Directory } from "../vfs/vfs.ts";
 import { segmentFilesIn } from "../wal/segment_files.ts";
 
 const SNAPSHOT_FILE_PATTERN = /^snapshot-\d+\.bin(?:\.damaged)?$/;
-/** The other files of a store besides its log and its incarnation. The audit log and foreign files stay. */
+/** The other files of a store besides its log and those that come last. The audit log and foreign files stay. */
 const MARKER_FILE_PATTERN = /^(?:joining|had-peers|fenced|reserve\.new)$/;
 
 /**
@@ -64,7 +65,7 @@ export async function moveStoreAside(directory: Directory, suffix: string): Prom
   const moved = [
     ...segmentFilesIn(names).map(({ name }) => name).reverse(),
     ...names.filter((name) => SNAPSHOT_FILE_PATTERN.test(name) || MARKER_FILE_PATTERN.test(name)),
-    ...names.filter((name) => name === INCARNATION_FILE_NAME),
+    ...[INCARNATION_FILE_NAME, DERIVED_CA_FILE_NAME].filter((name) => names.includes(name)),
   ];
   for (const name of moved) {
     await directory.rename(name, name + suffix);

@@ -189,12 +189,18 @@ async function useEtcdctl(stage: DocumentsStage): Promise<void> {
   const { url } = await site.start({ ...site.closed, ...site.tls });
   const operator =
     `export RAFTKV_ENDPOINTS=${url} RAFTKV_CACERT=pki/ca.crt RAFTKV_TOKEN=${site.root}`;
-  await run(stage, `ln -s "${site.files.path}" pki`, operator, "raftkv put shop/open yes");
+  await run(
+    stage,
+    `ln -s "${site.files.path}" pki`,
+    "ln -s pki own",
+    operator,
+    "raftkv put shop/open yes",
+  );
   const asUser = placed(HERE.etcdUser, { "https://10.0.0.1:8001": url });
   assertStringIncludes(await run(stage, operator, asUser), "shop/open\nyes\n");
 
   await run(stage, operator, textOf(HERE.kubernetes));
-  const certificate = "--cacert pki/ca.crt --cert pki/kubernetes.crt --key pki/kubernetes.key";
+  const certificate = "--cacert pki/ca.crt --cert own/kubernetes.crt --key own/kubernetes.key";
   assertEquals(
     await run(stage, `etcdctl --endpoints ${url} ${certificate} put /registry/a b`),
     "OK\n",

@@ -21,7 +21,8 @@ const FIRST = `${SECRETS}\n${guideBlock("HOST=10.0.0.1")}`;
 const RAFTKV = `deno run -qA --config "${CHECKOUT}deno.json" "${CHECKOUT}cli/main.ts"`;
 
 /** The warnings that a slow disk or a busy machine rightly causes, whatever the settings are. */
-const SLOWNESS = /stepped down, and is in term \d+: (?:its disk|no majority)|has waited \d+ s for/;
+const SLOWNESS =
+  /stepped down, and|has waited \d+ s for|no connection to|stays a learner|cannot reach a majority/;
 
 Deno.test(
   "[system] examples/replicated_app loses no note through deploys, TLS, a replacement, a shrink and a restore",

@@ -57,7 +57,6 @@ export class Deployment {
     const count = blocks.findIndex((block) => block.includes("systemctl enable")) + 1;
     await operate(
       blocks.slice(0, count).join("\n")
-        .replaceAll(/n(\d)=10\.0\.0\.\d/g, "$&,n$1.test")
         .replaceAll(/n(\d)=https:\/\/10\.0\.0\.\d/g, "n$1=https://n$1.test")
         .replace("RAFTKV_HEAL=on", `$&${SETTINGS}`),
     );

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
-import { issue } from "../../transport/issue/x509.ts";
+import { deriveAuthority } from "@raftkv/transport/issue";
 import { nullOnErrorCode } from "../../client/kv_error.ts";
 import { ALL, type Deployment } from "./deployment.ts";
 import type { Names } from "./names.ts";
@@ -31,6 +31,13 @@ export interface LastingState {
 export const TOKEN_NAME = "programs";
 
 const BACKUPS = "/var/lib/raftkv-backups";
+
+const CERTIFICATE_FILES = [
+  "CA=/etc/raftkv/ca.crt",
+  "CERT=/etc/raftkv/node.pem",
+  "KEY=/etc/raftkv/node.pem",
+]
+  .map((setting) => `RAFTKV_TLS_${setting}\n`).join("");
 
 /** The states, by the names that `--only` takes. */
 export const STATES: Readonly<Record<string, LastingState>> = {
@@ -79,18 +86,18 @@ export const STATES: Readonly<Record<string, LastingState>> = {
   },
   "expired": {
     async begin(cluster) {
-      const subject = { name: "n3", hosts: ["10.0.0.3", "n3.test"], days: -0.5 };
-      const { cert, key } = issue(cluster.read("ca.key"), subject);
-      await restartWith(cluster, "node.pem", `${cert}\n${key}`);
+      await cluster.send(3, "ca.crt", cluster.read("ca.crt"));
+      await cluster.on(3, `printf "${CERTIFICATE_FILES}" >> /etc/raftkv.env`);
+      await restartWith(cluster, "node.pem", thirdCertificate(cluster, -0.5));
     },
-    end: (cluster) =>
-      cluster.send(3, "node.pem", `${cluster.read("n3.crt")}\n${cluster.read("n3.key")}`),
+    // The third node keeps its files.
+    end: (cluster) => cluster.send(3, "node.pem", thirdCertificate(cluster, 1)),
     logged: /no connection to n3.{0,200}expired/,
   },
   "wrong-secret": {
     begin: (cluster) => restartWith(cluster, "secret", crypto.randomUUID()),
     end: (cluster) => cluster.send(3, "secret", cluster.read("secret")),
-    logged: /bad_proof/,
+    logged: /bad_proof|unknown CA/,
   },
   "no-quorum": {
     begin: (cluster) => Promise.all([cluster.kill(2), cluster.kill(3)]),
@@ -135,4 +142,12 @@ async function restartWith(cluster: Deployment, file: string, text: string): Pro
   await cluster.kill(3);
   await cluster.send(3, file, text);
   await cluster.start(3);
+}
+
+function thirdCertificate(cluster: Deployment, days: number): string {
+  const { cert, key } = deriveAuthority(cluster.read("secret")).issue(
+    ["10.0.0.3", "n3.test"],
+    days,
+  );
+  return `${cert}\n${key}`;
 }

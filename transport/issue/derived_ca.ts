@@ -9,17 +9,17 @@ import { type CertAndKey, createAuthority, issue } from "./x509.ts";
 export interface DerivedAuthority {
   /** Its certificate, in PEM. */
   readonly cert: string;
-  /** Issues a node's certificate with a random key. */
-  issue(hosts: readonly string[]): CertAndKey;
+  /** Issues a node's certificate with a random key, by default for all dates. */
+  issue(hosts: readonly string[], days?: number): CertAndKey;
 }
 
 /** Returns the CA of a secret. This takes tens of milliseconds, as each guess of the secret does. */
 export function deriveAuthority(secret: string): DerivedAuthority {
   const key = deriveKey(secret);
-  const validity = { days: Infinity, prefix: DERIVED_CA_NAME_PREFIX };
+  const prefix = DERIVED_CA_NAME_PREFIX;
   return {
-    cert: createAuthority({ key, ...validity }).cert,
-    issue: (hosts) => issue(key, { name: "RaftKV member", hosts, ...validity }),
+    cert: createAuthority({ key, days: Infinity, prefix }).cert,
+    issue: (hosts, days = Infinity) => issue(key, { name: "RaftKV member", hosts, days, prefix }),
   };
 }
 

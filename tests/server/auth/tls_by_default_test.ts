@@ -12,6 +12,8 @@ import { existsSync } from "@std/fs/exists";
 import { deriveCa, RaftKV } from "@raftkv/embed";
 import { startMember } from "@raftkv/embed/member";
 import { ConfigError, loadNodeConfig, startNodeOn } from "@raftkv/server";
+import { moveStoreAside } from "../../../storage/tools/replace_store.ts";
+import { denoVfs } from "../../../storage/vfs/deno_vfs.ts";
 import {
   type Flags,
   InProcessCluster,
@@ -196,4 +198,18 @@ Deno.test("a member refuses a random secret only if it would derive from it", he
   for (const other of [files, { advertise: "http://kv.test", tlsMode: "off" } as const]) {
     await (await startMember({ ...options, ...other })).close();
   }
+});
+
+Deno.test("the files that a restore moves aside still tell of the derived CA", heavy, async () => {
+  await using site = new InProcessCluster();
+  await serve(site);
+  const directory = (await denoVfs.openDirectory(site.path("n1")))!;
+  await moveStoreAside(directory, ".before-1");
+  for (const name of await directory.list()) {
+    if (!name.endsWith(".before-1")) await directory.remove(name);
+  }
+  for (const name of await directory.list()) {
+    await directory.rename(name, name.split(".before")[0]!);
+  }
+  await serve(site);
 });
