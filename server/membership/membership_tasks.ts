@@ -89,6 +89,12 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       url: options.url,
       isAdvertised,
       secured: (url) => credentials?.secured(url) ?? url,
+      hasAllLinks: options.listed.length > 0
+        ? undefined
+        : () =>
+          replica.configuration.voters.every((id) =>
+            id === replica.id || options.transport.isUp(id)
+          ),
       signal,
       isOwn: async (url) => {
         const own = memberList();

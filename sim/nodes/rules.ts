@@ -126,7 +126,7 @@ export const KV_NODE_COVERAGE_MARKS = [
   "a member is removed",
   "a learner is replaced",
   "a member moves",
-  "a member announces its listen address",
+  "a member moves without --advertise",
   "two members swap their addresses",
   "an address is used again",
   "a forgotten volume returns",

@@ -115,11 +115,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       await stopAndDisableNode(job, machine);
       const former = machine.address;
       site.network.silent.add(former);
-      changeAddress(machine, site.newAddress());
-      if (!machine.flags["cluster"] && job.prng.chance(0.6)) {
-        machine.flags = { ...machine.flags, advertise: "" };
-        site.world.hit("a member announces its listen address");
-      }
+      changeAddress(job, { machine, address: site.newAddress() });
       machine.start();
       await troubleshootUntilVoter(job, machine);
       site.freeAddresses.push(former);
@@ -137,8 +133,8 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       await stopAndDisableNode(job, one);
       await stopAndDisableNode(job, other);
       const { address } = one;
-      changeAddress(one, other.address);
-      changeAddress(other, address);
+      changeAddress(job, { machine: one, address: other.address });
+      changeAddress(job, { machine: other, address });
       one.start();
       await job.pause(1, 3_000);
       other.start();
@@ -193,9 +189,15 @@ export async function replaceMemberWithNewMachine(job: ProcedureRun, old: Machin
   await awaitExitAndRetireMachine(job, old);
 }
 
-function changeAddress(machine: Machine, address: string): void {
+/** Gives a machine another address. Without `--cluster`, its node may get only `--listen`. */
+function changeAddress(
+  { site, prng }: ProcedureRun,
+  { machine, address }: { readonly machine: Machine; readonly address: string },
+): void {
   machine.address = address;
-  machine.flags = { ...machine.flags, advertise: machine.url };
+  const isAdvertised = Boolean(machine.flags["cluster"]) || prng.chance(0.4);
+  machine.flags = { ...machine.flags, advertise: isAdvertised ? machine.url : "" };
+  if (!isAdvertised) site.world.hit("a member moves without --advertise");
 }
 
 /** Empties the data directory of a running node, and checks that the node exits in time (I65). */

@@ -132,7 +132,7 @@ Deno.test("the app's calls go to no proxy, and need no connection", heavy, async
     return new Response(null, { status: 502 });
   });
   const { code, stdout, stderr } = await runProgram(
-    `await using member = await startMember({ ...options, advertise: "http://member.test:1", onEvent() {} });
+    `await using member = await startMember({ ...options, advertise: "http://member.test:1", tlsMode: "off", onEvent() {} });
     const db = await member.openKv();
     await Promise.all([member.kv.put("a", "x".repeat(500_000)), db.set(["a"], 1), member.isReady()]);
     for await (const _ of db.watch([["a"]])) break;
