@@ -1,5 +1,6 @@
 // Parsers for ids and URLs of members in settings.
 
+import { hostAndPortOf } from "@raftkv/core/api/address";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import { isWildcardAddress } from "./listen_address.ts";
 
@@ -32,6 +33,12 @@ export function parseBaseUrl(text: string): string | null {
   if (url === null || (url.protocol !== "http:" && url.protocol !== "https:")) return null;
   // The other parts of a URL would be ignored silently.
   return url.href === `${url.origin}/` && !/[?#]$/.test(text) ? url.origin : null;
+}
+
+/** Whether two URLs have one host and port, as those of a member before and after it gets TLS. */
+export function haveSameAddress(one: string, other: string): boolean {
+  const [a, b] = [hostAndPortOf(new URL(one)), hostAndPortOf(new URL(other))];
+  return a.host === b.host && a.port === b.port;
 }
 
 /** Parses URLs of nodes, separated by commas. Returns null if one is invalid. */

@@ -14,7 +14,7 @@ import {
 } from "@raftkv/core/raft";
 import { healingChange, memberReplacementChange } from "@raftkv/core/replica";
 import * as z from "zod";
-import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
+import { haveSameAddress, parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
 import {
   type AdminService,
   type Membership,
@@ -244,7 +244,7 @@ async function replaceLostMember(
 ): Promise<Membership> {
   if (run !== undefined) await checkUrlReachesProcess(admin, { url, run, timeoutMs });
   const { configuration, index } = service.membership();
-  const former = configuration.members.find((member) => member.url === url)?.id;
+  const former = configuration.members.find((member) => haveSameAddress(member.url, url))?.id;
   const name = given ?? nameOf(former ?? randomNodeId(service.host)).slice(0, NAME_LENGTH_MAX);
   const id = successorId(name, randomlySeededPrng(service.host));
   const change = healingChange(configuration, { id, url });

@@ -245,3 +245,24 @@ Deno.test(
     assertEquals((await kv.members()).members.map(({ role }) => role).sort(), ["learner", "voter"]);
   },
 );
+
+Deno.test(
+  "a member that the list still has under http heals with TLS and --join",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster({ flags: { "tls-mode": "optional" } });
+    const kv = site.connect((await site.startMembers())[0]!);
+    await until("all to have met", async () => {
+      return (await kv.members()).members.every(({ incarnation }) => incarnation !== undefined);
+    });
+    await site.wipe("n3");
+    await site.startAt("n3", { ...REQUIRED, heal: "on", join: httpsOf(site.url("n1")) });
+    const { members } = await kv.members();
+    const successor = members.find(({ url }) => url === httpsOf(site.url("n3")));
+    assertMatch(successor!.id, /^n3\./);
+    await until(
+      "n3 to leave",
+      async () => !(await kv.members()).members.some(({ id }) => id === "n3"),
+    );
+  },
+);
