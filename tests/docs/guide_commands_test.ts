@@ -350,13 +350,16 @@ async function askMachine(stage: DocumentsStage): Promise<void> {
     apply: (state) => ({ state, result: null }),
     query: (state) => state,
   });
-  const rootToken = crypto.randomUUID();
+  const [rootToken, secret] = [crypto.randomUUID(), crypto.randomUUID()];
   await using group = await RaftKV.openMachine(machine, {
     directory: ":memory:",
     listen: "127.0.0.1:0",
     rootToken,
+    secret,
+    tlsMode: "required",
   });
   await group.propose(null);
-  const status = placed(HERE.machine, { "http://10.0.0.1:8001": group.node.url });
-  assertMatch(await run(stage, `ROOT_TOKEN=${rootToken}`, status), /n1 .* leader/);
+  const status = placed(HERE.machine, { "https://10.0.0.1:8001": group.node.url });
+  const ca = `RAFTKV_SECRET=${secret} raftkv ca > ca.crt`;
+  assertMatch(await run(stage, `ROOT_TOKEN=${rootToken}`, ca, status), /n1 .* leader/);
 }
