@@ -36,6 +36,7 @@ async function prepare(directory: string, cluster: Cluster): Promise<Record<stri
   const files: Readonly<Record<string, string>> = {
     ".env": "DB_HOST=pg\n",
     "config/app.json": "{}",
+    "secret": `${"s".repeat(32)}\n`,
     "cert.pem": "certificate\n",
     "logo.png": "\x89PNG",
     "claim.json": '{"success": [{"put": {"key": "owner", "value": "me"}}]}',

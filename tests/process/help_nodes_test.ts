@@ -33,7 +33,11 @@ class Shell implements AsyncDisposable {
     const line = LINES.find((each) => each.startsWith(begins)) ?? `no line begins with ${begins}`;
     const pasted = Object.entries(places).reduce(
       (text, [from, to]) => text.replaceAll(from, to),
-      line.replace(/^raftkv/, `${Deno.execPath()} run --quiet --no-check --allow-all ${MAIN}`),
+      // On loopback, the nodes have no TLS.
+      line.replaceAll("https:", "http:").replace(
+        /^raftkv/,
+        `${Deno.execPath()} run --quiet --no-check --allow-all ${MAIN}`,
+      ),
     );
     const program = new Program("bash", ["-c", `exec ${pasted}`], { cwd: this.directory });
     this.#programs.push(program);
@@ -121,7 +125,7 @@ Deno.test(
       "10.0.0.1:8001": new URL(first).host,
     };
     const added = shell.paste("raftkv member add", { ...nodes, "10.0.0.4:8001": shell.host(0) });
-    const joined = shell.paste("raftkv serve --join http://10.0.0.1:8001 --listen", {
+    const joined = shell.paste("raftkv serve --join https://10.0.0.1:8001 --listen", {
       ...nodes,
       "10.0.0.4:8001": shell.host(0),
       "/var/lib/raftkv": "joined",
@@ -131,7 +135,7 @@ Deno.test(
       const { members } = await node!.client.members();
       return members.find(({ url, role }) => url === `http://${host}` && role === "voter")?.id;
     };
-    const replacing = shell.paste("raftkv serve --join http://10.0.0.1:8001 --replaces", {
+    const replacing = shell.paste("raftkv serve --join https://10.0.0.1:8001 --replaces", {
       ...nodes,
       "--replaces n2": `--replaces ${await idAt(shell.host(0))}`,
       "10.0.0.2:8001": shell.host(1),

@@ -46,12 +46,13 @@ for (const [listen, page] of Object.entries(ADDRESSES)) {
         env: {
           RAFTKV_SECRET: "a secret of the members of a cluster",
           RAFTKV_ALLOW_UNAUTHENTICATED: "localhost",
+          RAFTKV_TLS_MODE: "off",
         },
       });
       assertEquals(code, 0, stderr);
       assertStringIncludes(stdout, "<!doctype html>");
       assertStringIncludes(stdout, '{"key":"a","createRevision":2,');
-      const warnings = stderr.match(/WARN .*raftkv (auth enable|certs)/g);
+      const warnings = stderr.match(/WARN .*(raftkv auth enable|to require TLS)/g);
       assertEquals(warnings?.length, listen.startsWith("10.") ? 2 : undefined);
     },
   );

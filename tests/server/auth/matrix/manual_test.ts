@@ -18,11 +18,11 @@ Deno.test(
     await raftkv(["certs", site.path("own"), "n1=10.0.0.1", "--client", "shop"]);
     assertEquals((await shell(script, site.files.path)).match(/: OK$/gm)?.length, 3);
     using openssl = new OpenSsl();
-    const firstCheck = script.slice(0, script.indexOf("verify pki/n1.crt"));
+    const firstCheck = script.slice(0, script.indexOf("verify own/n1.crt"));
     const run = async (name: string) => {
       const { ca, cert } = await openssl.make(CASES[name]!);
-      site.files.write("pki/ca.crt", ca);
-      site.files.write("pki/shop.crt", cert);
+      site.files.write("own/ca.crt", ca);
+      site.files.write("own/shop.crt", cert);
       await shell(firstCheck, site.files.path);
     };
     await run("two intermediate CAs");
