@@ -136,9 +136,24 @@ export async function servesWithoutToken(
     parseMembersResult(response, request).kind === "responded";
 }
 
+/** Returns the ids of the members that the node at `url` reaches, itself among them; none if it is silent. */
+export async function askReachedMembers(
+  url: string,
+  request: MembersRequestOptions,
+): Promise<readonly string[]> {
+  const authorization = `Bearer ${deriveMemberToken(request.credentials?.secrets[0])}`;
+  const response = await fetchMembersEndpoint(url, { ...request, path: "status" }, {
+    authorization,
+  });
+  const status = STATUS_SCHEMA.safeParse("text" in response ? parseJson(response.text) : null);
+  return status.data?.nodes.filter(({ reachable }) => reachable).map(({ id }) => id) ?? [];
+}
+
 async function fetchMembersEndpoint(
   memberUrl: string,
-  request: MembersRequestOptions,
+  { path = "members", ...request }: MembersRequestOptions & {
+    readonly path?: "status" | "members";
+  },
   headers: Readonly<Record<string, string>>,
 ): Promise<{ readonly headers: Headers; readonly text: string } | Silence> {
   const { host, timeoutMs, credentials, signal, isStale = false, body } = request;
@@ -155,7 +170,7 @@ async function fetchMembersEndpoint(
   const limitMs = timeoutMs + RESPONSE_TRANSFER_ALLOWANCE_MS;
   using limits = new DisposableStack();
   try {
-    const at = `${url}/cluster/members?timeout=${timeoutMs}ms${consistency}`;
+    const at = `${url}/cluster/${path}?timeout=${timeoutMs}ms${consistency}`;
     const responding = host.network.fetch(at, {
       ...init,
       headers,
@@ -262,6 +277,10 @@ const MEMBERS_SCHEMA = z.object({
     replaces: z.string().optional(),
     incarnation: z.string().regex(/^[\da-f]{32}$/).optional(),
   })).max(1_000),
+});
+
+const STATUS_SCHEMA = z.object({
+  nodes: z.array(z.object({ id: z.string(), reachable: z.boolean() })),
 });
 
 const FAILURE_SCHEMA = z.object({

@@ -35,7 +35,7 @@ import type { AdminService, ServingNode } from "../service/services.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
 import { PeerDiscovery } from "./peer_discovery.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";
-import { askLocalMemberList } from "./members_client.ts";
+import { askLocalMemberList, askReachedMembers } from "./members_client.ts";
 import { PeerSelector } from "./peer_connections.ts";
 import { RemovalCheck, type RemovalCheckOptions } from "./removal_check.ts";
 import { recheckSoleMemberAgainstList } from "./start_checks.ts";
@@ -89,12 +89,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       url: options.url,
       isAdvertised,
       secured: (url) => credentials?.secured(url) ?? url,
-      hasAllLinks: options.listed.length > 0
-        ? undefined
-        : () =>
-          replica.configuration.voters.every((id) =>
-            id === replica.id || options.transport.isUp(id)
-          ),
+      areVotersLinked: options.listed.length > 0 ? undefined : () => areVotersLinked(options),
       signal,
       isOwn: async (url) => {
         const own = memberList();
@@ -132,6 +127,20 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   };
   runTasksIfChanged();
   return runTasksIfChanged;
+}
+
+/**
+ * Whether this node or one of its peers reaches every voter. Two members that have moved together have no
+ * link with each other yet.
+ */
+async function areVotersLinked(options: MembershipTaskOptions): Promise<boolean> {
+  const { replica: { id: own, peers, configuration: { voters } }, transport, timing } = options;
+  if (voters.every((id) => id === own || transport.isUp(id))) return true;
+  const request = { ...options, timeoutMs: timing.electionTimeoutMsMin };
+  const reports = await Promise.all(
+    peers.filter(({ id }) => transport.isUp(id)).map(({ url }) => askReachedMembers(url, request)),
+  );
+  return reports.some((reached) => voters.every((id) => reached.includes(id)));
 }
 
 /** Returns the URLs under which the other members may know this node. */

@@ -363,3 +363,21 @@ Deno.test("a member that restarts at another listen address announces it", heavy
     await settled(site, { moved });
   }
 });
+
+Deno.test(
+  "two members that restart at other listen addresses together announce them",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster({ ...OPTIONS, security: "secret" });
+    const closed = { ...site.closed, "secret-file": site.path("secret") };
+    const kv = site.connect((await site.startMembers(IDS, closed))[0]!, { token: site.root });
+    const members = async () => (await kv.members()).members;
+    await until("all to have met", async () => (await members()).every((each) => each.incarnation));
+    for (const id of IDS) await site.connect(site.node(id), { token: site.root }).get("a");
+    const moved = ["n2", "n3"];
+    await site.stop(...moved);
+    for (const id of moved) await site.startAt(id, { ...closed, ...listenAt(newUrl(site, id)) });
+    const urls = [site.url("n1"), ...moved.map((id) => newUrl(site, id))].join();
+    await until(urls, async () => (await members()).map(({ url }) => url).join() === urls);
+  },
+);
