@@ -68,7 +68,7 @@ export const PLAIN_TEXT_REMEDIES: string =
   "to a cluster without it: (1) restart each node with --tls-mode optional; (2) give the clients https " +
   "URLs and the output of raftkv ca; (3) restart each node with https URLs and --tls-mode required";
 
-/** What the other settings say about a node. */
+/** The addresses of a node, and whether it has peers and a secret, from its other settings. */
 interface NodeAddresses {
   /** The host on which it listens. */
   readonly host: string;

@@ -88,8 +88,7 @@ export async function sendMembersRequest(
   url: string,
   request: MembersRequestOptions,
 ): Promise<MembersResult> {
-  const authorization = `Bearer ${deriveMemberToken(request.credentials?.secrets[0])}`;
-  const response = await fetchMembersEndpoint(url, request, { authorization });
+  const response = await fetchMembersEndpoint(url, request, memberTokenHeader(request));
   if ("reason" in response) return { kind: "silent", ...response };
   const { headers, text } = response;
   if (headers.has(STARTING_NODE_HEADERS.empty)) {
@@ -141,12 +140,17 @@ export async function askReachedMembers(
   url: string,
   request: MembersRequestOptions,
 ): Promise<readonly string[]> {
-  const authorization = `Bearer ${deriveMemberToken(request.credentials?.secrets[0])}`;
-  const response = await fetchMembersEndpoint(url, { ...request, path: "status" }, {
-    authorization,
-  });
+  const response = await fetchMembersEndpoint(
+    url,
+    { ...request, path: "status" },
+    memberTokenHeader(request),
+  );
   const status = STATUS_SCHEMA.safeParse("text" in response ? parseJson(response.text) : null);
   return status.data?.nodes.filter(({ reachable }) => reachable).map(({ id }) => id) ?? [];
+}
+
+function memberTokenHeader({ credentials }: MembersClientOptions): Record<string, string> {
+  return { authorization: `Bearer ${deriveMemberToken(credentials?.secrets[0])}` };
 }
 
 async function fetchMembersEndpoint(
