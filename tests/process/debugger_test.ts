@@ -110,7 +110,7 @@ async function assertClosesDebugger(program: Program): Promise<void> {
 
 async function assertStops(program: Program): Promise<void> {
   program.signal("SIGTERM");
-  assertEquals((await program.ended).code, 0);
+  assertEquals((await program.ended).code, 0, program.stderr);
 }
 
 function networkOf({ pid }: Program): string[] {
