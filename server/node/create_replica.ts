@@ -14,6 +14,8 @@ import type { NodeOptions } from "./node_options.ts";
 interface ReplicaDependencies<Result> extends NodeOptions<Result> {
   readonly now: () => Instant;
   readonly random: Random;
+  /** Returns the free space of the data directory's volume; 0 if it is unknown. */
+  readonly freeDiskBytes: () => number;
   /**
    * Returns the sources of the status that the replica reports to peers. It is not called before
    * the replica runs.
@@ -39,6 +41,8 @@ export function createReplica<Result>(parts: ReplicaDependencies<Result>): Repli
     recovered: store.recovered,
     lastApplied: store.lastApplied ?? null,
     snapshotLogBytesMin: snapshotLogBytesMinOf(config),
+    // An operator who sets the distance may rely on it to bound the log.
+    ...config.snapshotLogBytesMin === undefined && { freeDiskBytes: parts.freeDiskBytes },
     logMemoryBytes: parts.logMemoryBytes,
     isStorageInMemory: config.dataDirectory === null,
     reporting: {

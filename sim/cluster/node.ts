@@ -216,6 +216,8 @@ export class SimulatedNode<Result> implements ObservableNode {
         now: this.clock.now(),
         machine,
         snapshotLogBytesMin: this.#options.snapshotLogBytesMin,
+        // Some nodes believe in a disk with room, even when it is about to be full.
+        freeDiskBytes: () => /[13579]$/.test(this.id) ? Infinity : 0,
         logMemoryBytes: this.#options.logMemoryBytes,
         ...this.report === null ? {} : { reporting: this.report },
       });

@@ -23,6 +23,16 @@ const DISTANCE_FACTOR_WHILE_SENDING = 4;
  */
 const DISTANCE_TO_STATE_RATIOS = { onDisk: 0.75, inMemory: 0.25 };
 
+/**
+ * While the disk has room, the bytes of an entry beyond this size count only for a fraction of the
+ * distance. A start replays them many times faster than the same bytes of small entries.
+ */
+const FULLY_COUNTED_ENTRY_BYTES = 1_024;
+const LARGE_ENTRY_BYTE_WEIGHT = 1 / 4;
+
+/** The disk has room while its free space is this multiple of the next snapshot and the log since. */
+const FREE_TO_NEEDED_BYTES_RATIO_MIN = 4;
+
 /** While a snapshot is written, the log may grow by this fraction of the bytes written so far. */
 const LOG_GROWTH_PER_SNAPSHOT_BYTE = 0.5;
 
@@ -73,6 +83,9 @@ export class SnapshotPolicy {
   readonly #logBytesMin: number;
   readonly #random: Random;
   #bytesSince: number;
+  /** The part of `#bytesSince` that does not count while the disk has room. */
+  #discountBytes = 0;
+  #freeDiskBytes: (() => number) | undefined;
   #stateRatio = DISTANCE_TO_STATE_RATIOS.onDisk;
   /** By how much the log may run ahead of the snapshots, so that a burst of writes need not wait. */
   #marginBytes: number;
@@ -126,8 +139,12 @@ export class SnapshotPolicy {
 
   /** Adapts the distances to where the log is kept. */
   fitTo(
-    options: Pick<ReplicaOptions<unknown>, "isStorageInMemory" | "logMemoryBytes">,
+    options: Pick<
+      ReplicaOptions<unknown>,
+      "isStorageInMemory" | "logMemoryBytes" | "freeDiskBytes"
+    >,
   ): void {
+    this.#freeDiskBytes = options.freeDiskBytes;
     const { isStorageInMemory = false, logMemoryBytes = LIMITS.logMemoryBytes } = options;
     if (isStorageInMemory) this.#stateRatio = DISTANCE_TO_STATE_RATIOS.inMemory;
     this.#marginBytes = Math.max(this.#marginBytes, logMemoryBytes);
@@ -165,7 +182,8 @@ export class SnapshotPolicy {
    */
   get wastesSpace(): boolean {
     return this.#isOversized ||
-      this.#inherited.bytes > RECOVERED_LOG_TO_DISTANCE_RATIO_MAX * this.#distanceBytes(false);
+      this.#counted(this.#inherited.bytes) >
+        RECOVERED_LOG_TO_DISTANCE_RATIO_MAX * this.#distanceBytes(false);
   }
 
   /** Notes the last entry of the log that the node found at its start. */
@@ -177,6 +195,8 @@ export class SnapshotPolicy {
   onApplied(entry: Entry): void {
     const sizeBytes = entrySizeBytes(entry);
     this.#bytesSince += sizeBytes;
+    this.#discountBytes += (1 - LARGE_ENTRY_BYTE_WEIGHT) *
+      Math.max(0, sizeBytes - FULLY_COUNTED_ENTRY_BYTES);
     this.#uncovered.bytes += sizeBytes;
     if (entry.index <= this.#inherited.index) this.#inherited.bytes += sizeBytes;
   }
@@ -195,7 +215,14 @@ export class SnapshotPolicy {
     const distanceBytes = this.#distanceBytes(isOlderOnItsWay);
     if (this.#bytesSince < distanceBytes * JITTERED_DISTANCE_FRACTION_MIN) return false;
     this.#distanceFraction ??= 1 - (1 - JITTERED_DISTANCE_FRACTION_MIN) * this.#random();
-    return this.#bytesSince >= distanceBytes * this.#distanceFraction;
+    return this.#counted(this.#bytesSince) >= distanceBytes * this.#distanceFraction;
+  }
+
+  /** Returns how much the log since the last snapshot counts toward the distance. */
+  #counted(logBytes: number): number {
+    const neededBytes = FREE_TO_NEEDED_BYTES_RATIO_MIN * (this.#nextBytes + this.#bytesSince);
+    const hasRoom = !this.isShortOfRoom && (this.#freeDiskBytes?.() ?? 0) > neededBytes;
+    return hasRoom ? logBytes - this.#discountBytes : logBytes;
   }
 
   /**
@@ -274,7 +301,7 @@ export class SnapshotPolicy {
     this.#saving = true;
     this.#wasUnloadable = false;
     this.#uncovered.bytesAtBegin = this.#uncovered.bytes;
-    this.#bytesSince = 0;
+    this.#bytesSince = this.#discountBytes = 0;
     this.#writtenBytes = 0;
     this.#distanceFraction = null;
   }
@@ -330,7 +357,7 @@ export class SnapshotPolicy {
   onInstalled(meta: SnapshotMeta): void {
     this.#olderBytes = this.#newest?.sizeBytes ?? 0;
     this.#newest = meta;
-    this.#bytesSince = 0;
+    this.#bytesSince = this.#discountBytes = 0;
     this.#uncovered = { bytes: 0, bytesAtBegin: 0 };
     this.#inherited.bytes = 0;
     this.#machineBytes.newest = this.#sizeOfMachine();

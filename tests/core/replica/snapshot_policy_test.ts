@@ -173,3 +173,26 @@ Deno.test("each snapshot threshold is randomly lowered by up to a quarter, so no
   first.onSaved(snapshot([100, 1]));
   assertEquals(dueAfter(first), 94);
 });
+
+/** Returns how many entries of a size make a snapshot due, at a distance of 1 MB. */
+function entriesUntilDue(payloadBytes: number, freeDiskBytes: () => number): number {
+  const policy = new SnapshotPolicy(1_000_000, null, late);
+  policy.fitTo({ freeDiskBytes });
+  const entry = { ...entries(0, [1])[0]!, payload: new Uint8Array(payloadBytes) };
+  for (let count = 1;; count++) {
+    policy.onApplied(entry);
+    if (policy.isDue(NOTHING, at(0))) return count;
+  }
+}
+
+Deno.test("large entries count for a quarter of the distance while the disk has room, and small ones in full", () => {
+  const counts = (freeBytes: number) =>
+    [100_000, 900].map((bytes) => entriesUntilDue(bytes, () => freeBytes));
+  const [large, small] = counts(0);
+  assertEquals([large, counts(3_900_000)], [10, [10, small]]);
+  assertEquals(counts(Infinity), [39, small]);
+});
+
+Deno.test("a postponed snapshot is due as soon as the log takes a quarter of the free space", () => {
+  assertEquals(entriesUntilDue(100_000, () => 8_000_000), 20);
+});
