@@ -81,6 +81,8 @@ export class JsonValidator {
     let state = this.#state;
     for (let at = 0; at < written; at++) {
       const next = table[state + utf8Scratch[at]!]!;
+      // A predicted branch lets the processor read on inside a string, without waiting for `next`.
+      if (next === state) continue;
       if (next >= firstState) {
         state = next;
       } else if (next === close && open.length === 1) {
