@@ -50,6 +50,7 @@ export function createStoreService(options: StoreServiceOptions): StoreServicePa
   const events = new RevisionFeed(machine, host, {
     largeReads: new Semaphore(LARGE_WATCH_MESSAGE_BUILDS_MAX),
   });
+  events.onWatchWoken = promptCommitRequester(node, config.timing);
   const reads = new ConsistentReads({
     reader: machine,
     events,
@@ -78,6 +79,24 @@ export function createStoreService(options: StoreServiceOptions): StoreServicePa
     majorityDateMs: () => majorityDateMs(replica, host.clock),
   });
   return { service, proposer, writeQueue: queue, renewals };
+}
+
+/**
+ * Returns a function with which a follower makes its leader send it commits at once. A busy leader
+ * defers them, except for a follower that has asked for a read index within a heartbeat.
+ */
+function promptCommitRequester(
+  node: NodeService<CommandResult>,
+  { heartbeatMs }: { readonly heartbeatMs: number },
+): () => void {
+  let nextMs = 0;
+  return () => {
+    const nowMs = node.host.clock.nowMs();
+    if (nowMs < nextMs) return;
+    nextMs = nowMs + heartbeatMs / 2;
+    if (node.servingLeaderId === null || node.servingLeaderId === node.nodeId) return;
+    node.requests.readIndex("lease", { timeoutMs: heartbeatMs }, { resolve() {}, reject() {} });
+  };
 }
 
 /**

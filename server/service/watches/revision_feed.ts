@@ -52,6 +52,8 @@ export class RevisionFeed {
   /** The last revision for which all affected watches have been woken. */
   wokenRevision: number;
   isStopped = false;
+  /** Called when a revision wakes a watch. */
+  onWatchWoken: () => void = () => {};
   readonly #machine: KvStateMachine;
   readonly #host: Host;
   /**
@@ -267,6 +269,7 @@ export class RevisionFeed {
     this.#awake.add(watch);
     watch.next = revision;
     watch.session.onWoken(watch);
+    this.onWatchWoken();
   }
 }
 
