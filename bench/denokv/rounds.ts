@@ -20,8 +20,6 @@ interface Load {
   /** The operation, the bytes of a value and the callers. */
   readonly load: string;
   readonly aims: Partial<Record<Opener, number>>;
-  /** The only opener that runs it; all if not given. */
-  readonly only?: Opener;
 }
 
 const LOADS: readonly Load[] = [{
@@ -35,16 +33,31 @@ const LOADS: readonly Load[] = [{
 }, {
   work: "Gets, 1 caller",
   load: "get,100,1",
-  aims: { "RaftKV.open": 0.7, "RaftKV.openKv": 0.4 },
+  aims: { "RaftKV.open": 3, "RaftKV.openKv": 2 },
 }, {
   work: "Gets, 64 callers",
   load: "get,100,64",
-  aims: { "RaftKV.open": 1, "RaftKV.openKv": 0.5, openKv: 1.3 },
+  aims: { "RaftKV.open": 2.5, "RaftKV.openKv": 1.5, openKv: 1.3 },
 }, {
   work: "Lists of 1,000 keys",
   load: "list,100,1",
-  aims: { "RaftKV.openKv": 0.45 },
-  only: "RaftKV.openKv",
+  aims: { "RaftKV.open": 2.5, "RaftKV.openKv": 2 },
+}, {
+  work: "Gets of 4 KB documents",
+  load: "getDocument,4000,1",
+  aims: { "RaftKV.open": 1.2, "RaftKV.openKv": 1.2 },
+}, {
+  work: "Gets of 40 KB documents",
+  load: "getDocument,40000,1",
+  aims: { "RaftKV.open": 1.2, "RaftKV.openKv": 1.2 },
+}, {
+  work: "Sets of 4 KB documents, 16 callers",
+  load: "putDocument,4000,16",
+  aims: { "RaftKV.open": 1.5, "RaftKV.openKv": 1.2 },
+}, {
+  work: "Sets of 40 KB documents, 16 callers",
+  load: "putDocument,40000,16",
+  aims: { "RaftKV.open": 0.9, "RaftKV.openKv": 0.6 },
 }];
 
 /** The settings of a run. */
@@ -94,7 +107,7 @@ async function rowsOf(
   { rounds, seconds, onStep }: DenoKvRun,
 ): Promise<Row[]> {
   const measurements = own.flatMap(([opener, caller]) =>
-    LOADS.filter(({ only = opener }) => only === opener).map((load) => ({
+    LOADS.map((load) => ({
       ...load,
       opener,
       caller,
@@ -105,7 +118,6 @@ async function rowsOf(
     onStep(round === 0 ? "Warming up" : `Round ${round} of ${rounds}`);
     for (const { load } of LOADS) {
       const ofLoad = measurements.filter((each) => each.load === load);
-      if (ofLoad.length === 0) continue;
       const callers = [peer, ...ofLoad.map(({ caller }) => caller)];
       const measured = new Map<LoadProcess, number>();
       for (const caller of inTurn(callers, round)) {

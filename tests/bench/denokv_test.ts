@@ -12,7 +12,7 @@ Deno.test(
   async () => {
     const run = { rounds: 1, seconds: 0.01, onStep: () => {} };
     const rows = [...await embeddedRows(run), ...await remoteRows(run)];
-    assertEquals(rows.length, 13);
+    assertEquals(rows.length, 27);
     for (const { work, figures } of rows) {
       assert(figures.RaftKV!.median > 0 && figures.Deno!.median > 0, work);
     }
