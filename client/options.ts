@@ -102,8 +102,6 @@ const CONNECT_OPTIONS: OptionNames<ConnectOptions> = {
 /** The options that only an embedded node and the command line pass to a client. */
 const INTERNAL_CONNECT_OPTIONS = {
   direct: true,
-  inOrder: true,
-  alarms: true,
   lookups: true,
   hasCa: true,
 };

@@ -1,9 +1,8 @@
 // Assembles the parts with which every kind of client reaches a cluster.
 
 import { AccessToken, type TokenSource } from "./connection/access_token.ts";
-import type { SendAttempt } from "./connection/attempt.ts";
 import { Connections, type ConnectionsContext } from "./connection/connections.ts";
-import type { DirectChannel, WriteOrderingHook } from "./connection/direct.ts";
+import type { DirectChannel } from "./connection/direct.ts";
 import type { Fetch } from "./connection/http.ts";
 import { Discovery } from "./nodes/discovery.ts";
 import { EndpointPicker } from "./nodes/endpoint_picker.ts";
@@ -12,7 +11,7 @@ import { createRetryErrorReporter } from "./request/reporter.ts";
 import { Requester, type RequesterContext } from "./request/requester.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import { createClientTransport } from "./runtime/transport.ts";
-import { systemTimers, type Timers } from "./time/timers.ts";
+import { systemTimers } from "./time/timers.ts";
 import { keepsTls, refuseClearText } from "./wire/endpoint_url.ts";
 
 /** The components that every kind of client needs to reach a cluster, from {@linkcode createRequestStack}. */
@@ -30,15 +29,13 @@ interface ClientRequestStack {
 /**
  * Creates the parts of a client. They connect at the first request.
  *
- * @param options `direct`, `inOrder` and `alarms` are internal: only an embedded node passes them.
+ * @param options `direct` is internal: only an embedded node passes it.
  *   The command line passes `hasCa`, since its own `fetch` has the certificates.
  * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
  */
 export function createRequestStack(
   options: ConnectOptions<TokenSource> & {
     readonly direct?: DirectChannel;
-    readonly inOrder?: WriteOrderingHook;
-    readonly alarms?: Timers;
     readonly hasCa?: boolean;
   },
   { needsFetch, ...own }:
@@ -59,6 +56,7 @@ export function createRequestStack(
     timers,
     random,
     needsFetch,
+    ownLinkOf: options.direct?.(token),
     // A client with `attemptStepMs` hedges early. It cannot wait until a silently dropped socket is
     // marked as suspect, so it dials again after the same delay.
     redialAfterMs: own.attemptStepMs,
@@ -66,19 +64,14 @@ export function createRequestStack(
     mayBeProxy: (endpoint) => endpoints.proxyUrls.includes(endpoint),
     onAnnounced: (endpoint, from) => void discovery.onResponse(endpoint, from),
   });
-  const { direct, inOrder, alarms } = options;
-  const send: SendAttempt = typeof direct !== "function"
-    ? connections.send
-    : async (endpoint, attempt) =>
-      await direct(attempt, { token, timers }) ?? await connections.send(endpoint, attempt);
-  const shared = { ...own, send, timers, endpoints };
+  const shared = { ...own, send: connections.send, links: connections, timers, endpoints };
   const isLearning = options.discover !== false;
   const discovery: Discovery = new Discovery({
     ...shared,
     isLearning,
     mayReach: (url) => keepsTls(given, url, { hasCa }) && transport.mayReach(url),
   });
-  const context = { ...shared, ...reporter, random, discovery, timeoutMs, token, inOrder, alarms };
+  const context = { ...shared, ...reporter, random, discovery, timeoutMs, token };
   return {
     context,
     connections,

@@ -46,7 +46,13 @@ export function toHex(binary: string): string {
 export function fromHex(hex: string): string {
   let binary = "";
   for (let at = 0; at < hex.length; at += 2) {
-    binary += String.fromCharCode(parseInt(hex.slice(at, at + 2), 16));
+    binary += String.fromCharCode(16 * hexDigitAt(hex, at) + hexDigitAt(hex, at + 1));
   }
   return binary;
+}
+
+function hexDigitAt(hex: string, at: number): number {
+  const code = hex.charCodeAt(at);
+  // Letters of either case have the bit 0x40, and their low four bits count from 1.
+  return (code & 15) + (code >> 6) * 9;
 }

@@ -72,8 +72,6 @@ export { repeat, sleep } from "./host/clock.ts";
 export { systemHost } from "./host/system_host.ts";
 export type { ReplicaLoopParts } from "./node/node_options.ts";
 export { Scheduler } from "./scheduler.ts";
-export { SAME_TURN_RESPONSE_LENGTH_MAX } from "./node/direct_calls.ts";
-export type { AddSessionProposalWaiter } from "./service/requests/proposal_listeners.ts";
 export { encodeCommand } from "./machine/commands.ts";
 export type {
   Applied,

@@ -74,6 +74,11 @@ export class Scheduler {
     return this.#loop.nowMs() >= this.#endMs;
   }
 
+  /** Whether a slice is running, so that the caller's time counts toward the budget. */
+  get isInSlice(): boolean {
+    return this.#endMs > -Infinity;
+  }
+
   /** Lets the running slice exceed the time budget by `extraMs` without a longer sleep afterwards. */
   extend(extraMs: number): void {
     this.#extraMs = extraMs;

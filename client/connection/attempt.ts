@@ -2,6 +2,7 @@
 
 import type { FailureCode, Outcome } from "@raftkv/core/api";
 import type { StoreIdentity } from "@raftkv/core/identity";
+import type { Timers } from "../time/timers.ts";
 import { type OperationRequest, shouldSendTimeout } from "../wire/operation.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import type { SocketMultiplexer } from "./socket.ts";
@@ -80,22 +81,6 @@ export type AttemptResult =
   };
 
 /**
- * Converts a successful response on a WebSocket or a direct channel into a result. Returns null for
- * a Deno KV read whose response is too large for that, and which must be repeated over HTTP.
- */
-export function resultOfSuccessMessage(
-  { op, message }: OperationRequest,
-  { body, from }: { readonly body: unknown; readonly from: ResponseSource },
-): AttemptResult | null {
-  if (message !== undefined) {
-    const output: Readonly<Record<string, unknown>> = Object(body);
-    if (op === "snapshotRead" && output.isLarge === true) return null;
-    if (typeof output.message === "string") body = Uint8Array.fromBase64(output.message);
-  }
-  return { kind: "success", body, status: 200, from };
-}
-
-/**
  * The share of a request's remaining time that is sent to the server as its timeout, so that the
  * server's response arrives before the client gives up.
  */
@@ -106,7 +91,11 @@ export const SERVER_TIMEOUT_MS_MAX = 60_000;
 /** One try of a request at one endpoint: the operation, and how to send it. */
 export interface Attempt {
   readonly operation: OperationRequest;
+  /** The key under which the store applies a write at most once. */
+  readonly idempotencyKey?: string | undefined;
   readonly request: RequestKind;
+  /** Set if the attempt has been sent already, and only its result is missing. */
+  readonly sent?: SentAttempt | undefined;
   /** Aborts the attempt. An attempt has no time limit of its own. */
   readonly signal: AbortSignal;
   /** Returns the time that is left until the whole request times out. */
@@ -131,8 +120,6 @@ export interface Attempt {
    * that one started, by `Timers.nowMs`. This attempt then needs a different connection.
    */
   readonly repeatsMs?: number | undefined;
-  /** Whether the attempt renews a lease. A repeated renewal may use the client's spare socket. */
-  readonly isRenewal?: boolean;
   /**
    * Called if the attempt is sent on a WebSocket other than the spare. `isHeard` tells whether that
    * socket is ready and has received anything since. Called again, with a function that returns
@@ -149,6 +136,11 @@ export interface Attempt {
    * one or its node has no leader. The request can then retry at once.
    */
   readonly onStranded?: (() => void) | undefined;
+}
+
+/** An attempt that has left on a link (link.ts). */
+interface SentAttempt {
+  resultFor(attempt: Attempt, timers: Timers): Promise<AttemptResult | null>;
 }
 
 /** The abort reasons with which a request cancels one of its attempts without failing itself. */
@@ -171,7 +163,9 @@ export function unrecognizedResponseFailure(status: number): AttemptFailure {
 }
 
 /** Returns the timeout to send to the node with an attempt, in milliseconds; undefined to send none. */
-export function serverTimeoutMsOf({ operation, remainingMs }: Attempt): number | undefined {
+export function serverTimeoutMsOf(
+  { operation, remainingMs }: Pick<Attempt, "operation" | "remainingMs">,
+): number | undefined {
   const limitMs = Math.max(
     1,
     Math.min(SERVER_TIMEOUT_MS_MAX, Math.floor(remainingMs() * SERVER_TIMEOUT_SHARE_OF_TIME_LEFT)),

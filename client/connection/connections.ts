@@ -13,15 +13,24 @@
 // slow, and aborts those that it no longer needs.
 
 import type { Timers } from "../time/timers.ts";
+import type { OperationRequest } from "../wire/operation.ts";
 import type { Attempt, AttemptResult } from "./attempt.ts";
 import { Channel, type ChannelContext, type Transport } from "./channel.ts";
 import type { Fetch } from "./http.ts";
 import { REFERENCED_SOCKET_IDLE_MS_MAX, SLOW_RESPONSE_THRESHOLD_MS } from "./limits.ts";
+import type { Link } from "./link.ts";
 import type { WatchOpener } from "./watch_stream.ts";
 
 export type ConnectionsContext = Pick<
   ChannelContext,
-  "timers" | "random" | "store" | "mayBeProxy" | "onAnnounced" | "needsFetch" | "redialAfterMs"
+  | "timers"
+  | "random"
+  | "store"
+  | "mayBeProxy"
+  | "onAnnounced"
+  | "needsFetch"
+  | "redialAfterMs"
+  | "ownLinkOf"
 >;
 
 /** All connections of one client. Routes each attempt and watch to the channel of its endpoint. */
@@ -63,6 +72,22 @@ export class Connections {
     return attempt.isBackground ? result : this.#inUse(result);
   };
 
+  /** Returns the link on which an operation can leave for an endpoint now; null if there is none. */
+  linkTo(endpoint: string, operation: OperationRequest): Link | null {
+    return this.#channelOf(endpoint, () => true).linkOf(operation);
+  }
+
+  /** Notes that the program begins to wait for a response, so that the client is not idle. */
+  onBegin(): void {
+    this.#users++;
+  }
+
+  /** Notes the end of that wait. */
+  onEnd(): void {
+    this.#users--;
+    this.#usedMs = this.#timers.nowMs();
+  }
+
   /** Opens a watch. The caller must abort the signal when it is done, to release the watch's slot. */
   readonly watch: WatchOpener = this.#watch.bind(this);
 
@@ -88,12 +113,11 @@ export class Connections {
   }
 
   async #inUse<T>(work: Promise<T>): Promise<T> {
-    this.#users++;
+    this.onBegin();
     try {
       return await work;
     } finally {
-      this.#users--;
-      this.#usedMs = this.#timers.nowMs();
+      this.onEnd();
     }
   }
 

@@ -1,163 +1,132 @@
 /**
- * Sends attempts to a node in the same process, for `@raftkv/embed`.
+ * The link to a node in the same process, for `@raftkv/embed`.
  *
  * @module
  */
 
-import { type FailureBody, type OperationName, specOf } from "@raftkv/core/api";
-import type { StoreIdentity } from "@raftkv/core/identity";
-import type { RequestScope } from "../time/request_scope.ts";
-import type { Timers } from "../time/timers.ts";
-import { classifyNetworkError } from "../wire/network_failure.ts";
-import {
-  httpFieldLocationsOf,
-  maySendOverWebSocket,
-  messageFieldsOf,
-  type OperationRequest,
-} from "../wire/operation.ts";
-import { stringifyWithRawValues } from "../wire/raw_json.ts";
+import { type DirectResponse, isSocketOperation, type SendDirect } from "@raftkv/core/api";
+import { LinkedList, type ListNode } from "../linked_list.ts";
+import type { OperationRequest } from "../wire/operation.ts";
+import { attachRawValue, RawValue, stringifyWithRawValues } from "../wire/raw_json.ts";
 import { tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import type { AccessToken } from "./access_token.ts";
-import {
-  type Attempt,
-  type AttemptResult,
-  noResponseResult,
-  resultOfSuccessMessage,
-  serverTimeoutMsOf,
-  silenceFailure,
-} from "./attempt.ts";
-import { httpRequestToStore, readAttemptResult } from "./http.ts";
+import { type AttemptResult, serverTimeoutMsOf } from "./attempt.ts";
+import type { Link, LinkRequest } from "./link.ts";
 
 export { Limiter } from "../time/limiter.ts";
-export { RequestScope } from "../time/request_scope.ts";
 export { checkNoSurplusArgument, checkOptionNames, type OptionNames } from "../option_names.ts";
 export { systemTimers } from "../time/timers.ts";
+export { encodeMessage } from "../wire/operation.ts";
 
-/** A request to the node in the same process. */
-export interface DirectRequest {
-  /** The name of the operation. */
-  readonly op: OperationName;
-  /** The fields outside the body, and the `message` of Deno KV. */
-  readonly fields: Readonly<Record<string, unknown>>;
-  /** The other fields as JSON. */
-  readonly body: string | undefined;
-  /** The client's access token. */
-  readonly token: string | undefined;
-  /** The store that the client expects. */
-  readonly store: StoreIdentity;
-}
+/** The client option `direct`. Its result returns the link for an operation; null if that needs `fetch`. */
+export type DirectChannel = (token: AccessToken) => (operation: OperationRequest) => Link | null;
 
-/** The response of the node in the same process. */
-export interface DirectResponse {
-  /** The result as JSON text or as a message of Deno KV, or the error. */
-  readonly content: string | Uint8Array | FailureBody["error"];
-  /** The node that responds. */
-  readonly from: ResponseSource;
-}
+/** The most reads of one handle that its node works on, as on a WebSocket. Others wait in the client. */
+export const READS_IN_FLIGHT_MAX = 1_024;
 
-/**
- * Passes the request of an attempt to the node in the same process. Resolves to null if the node
- * declines to handle it, or to an HTTP response if its Hono app has handled it.
- */
-export type SendToEmbeddedNode = (
-  request: DirectRequest,
-  attempt: Pick<Attempt, "request" | "signal" | "isRenewal" | "onSocket">,
-) => Promise<DirectResponse | Response | null>;
-
-/**
- * Sends an attempt to an embedded node by a function call. Returns or resolves to null if the
- * attempt must go through the normal transport instead.
- */
-export type DirectChannel = (
-  attempt: Attempt,
-  client: { readonly token: AccessToken; readonly timers: Timers },
-) => Promise<AttemptResult | null> | null;
-
-/** A callback that receives the session and sequence number that were assigned to a write. */
-export type OnSequenceAssigned = (
-  write: { readonly session: string; readonly sequence: number; readonly idempotencyKey: string },
-) => void;
-
-/**
- * The client option `inOrder`, with which an embedded node keeps writes in the order of their
- * calls. The client passes each write to it as the write starts. It must call `send` once the write
- * may proceed, or has timed out. `send` sends the write with retries, and calls `onSequence` when
- * the write first gets a sequence number.
- */
-export type WriteOrderingHook = <T>(
-  scope: RequestScope,
-  send: (onSequence: OnSequenceAssigned) => Promise<T>,
-) => Promise<T>;
+/** No shorter string can exceed the size limit of a request, even with an escape for each character. */
+const FIELD_LENGTH_MAX = 131_072;
 
 /** Builds the client option `direct` from a function that passes requests to the embedded node. */
-export function directChannel(send: SendToEmbeddedNode): DirectChannel {
-  return (attempt, { token, timers }) => {
-    const { operation, signal, store = {} } = attempt;
-    // The node decides whether a write of Deno KV is too large.
-    const isOffered = maySendOverWebSocket(operation) || operation.op === "atomicWrite";
-    if (!isOffered || attempt.request === "admin" || signal.aborted) return null;
-    return new Promise((resolve, reject) => {
-      const sentMs = timers.nowMs();
-      const onAbort = () => resolve(noResponseResult(silenceFailure(timers.nowMs() - sentMs)));
-      signal.addEventListener("abort", onAbort);
-      const { fields, body } = splitBodyFromFields(attempt);
-      const request = { op: operation.op, fields, body, token: token.current, store };
-      send(request, attempt).then((response) => {
-        if (response === null) return resolve(null);
-        if ("content" in response) return resolve(resultOf(operation, response));
-        // If a failure of the node cuts the response, the attempt may have had an effect.
-        const lost = (error: unknown) => noResponseResult(classifyNetworkError(error));
-        return readAttemptResult(response, operation.op).catch(lost).then(resolve);
-      }).catch(reject);
+export function directChannel(send: SendDirect): DirectChannel {
+  return (token) => {
+    const link = new DirectLink(send, token);
+    return ({ op }) =>
+      isSocketOperation(op) || op === "snapshotRead" || op === "atomicWrite" ? link : null;
+  };
+}
+
+class DirectLink implements Link {
+  from: ResponseSource = { nodeId: null, leaderId: null };
+  readonly isOwn = true;
+  readonly heardMs = Infinity;
+  readonly #send: SendDirect;
+  readonly #token: AccessToken;
+  #reads = 0;
+  /** For each read that waits, the function that lets it go. */
+  readonly #waiting = new LinkedList<() => void>();
+  readonly #places = new WeakMap<LinkRequest, ListNode<() => void>>();
+
+  constructor(send: SendDirect, token: AccessToken) {
+    this.#send = send;
+    this.#token = token;
+  }
+
+  isHeardSince(): boolean {
+    return true;
+  }
+
+  start(request: LinkRequest): boolean {
+    const { request: kind, operation: { op, renewsTtlMs } } = request.attempt;
+    const mayWait = kind === "read" && op !== "openSession" && renewsTtlMs === undefined;
+    if (mayWait && this.#reads >= READS_IN_FLIGHT_MAX) {
+      // A promise keeps the read in its caller's trace.
+      void new Promise<void>((go) => this.#places.set(request, this.#waiting.add(go)))
+        .then(() => this.#post(request, mayWait));
+      return true;
+    }
+    if (mayWait) this.#reads++;
+    this.#post(request, mayWait);
+    return true;
+  }
+
+  forget(request: LinkRequest): void {
+    const place = this.#places.get(request);
+    if (place !== undefined) this.#waiting.delete(place);
+  }
+
+  #post(request: LinkRequest, mayWait: boolean): void {
+    const { operation: { op, fields: given, message }, idempotencyKey } = request.attempt;
+    const timeout = serverTimeoutMsOf(request.attempt);
+    const fields: Record<string, unknown> = timeout === undefined ? {} : { timeout };
+    if (idempotencyKey !== undefined) fields.idempotencyKey = idempotencyKey;
+    let others: Record<string, unknown> | undefined;
+    for (const name in given) {
+      const field = given[name];
+      if (isPlainField(field)) fields[name] = field;
+      else if (field !== undefined) (others ??= {})[name] = field;
+    }
+    const body = others && stringifyWithRawValues(others);
+    this.#send({ op, fields, body, message, token: this.#token.current, mayWait }, (response) => {
+      this.from = response.from;
+      if (mayWait) this.#passOn();
+      request.end(resultOf(response));
     });
-  };
-}
-
-/** Whether the content of a direct response is an error. */
-export function isDirectFailure(
-  content: DirectResponse["content"],
-): content is FailureBody["error"] {
-  return typeof content !== "string" && "code" in content;
-}
-
-function resultOf(
-  operation: OperationRequest,
-  { content, from }: DirectResponse,
-): AttemptResult | null {
-  if (isDirectFailure(content)) {
-    return { kind: "failure", failure: { ...content, kind: "responded" }, from };
   }
-  return typeof content === "string"
-    ? resultOfSuccessMessage(operation, { body: tryParseJsonKeepingRaw(content), from })
-    : { kind: "success", body: content, status: 200, from };
-}
 
-/** Returns the path and the options with which `fetch` sends a request that the node has declined. */
-export function httpFormOf(
-  { op, fields: { message, timeout: serverMs, ...fields }, body, token, store }: DirectRequest,
-): { readonly target: string; readonly init: RequestInit } {
-  const operation = { op, fields, ...message instanceof Uint8Array && { message } };
-  const { target, headers, ...init } = httpRequestToStore(operation, { store, serverMs });
-  const authorization = token !== undefined && { authorization: `Bearer ${token}` };
-  const given = body === undefined ? {} : { body };
-  return { target, init: { ...init, ...given, headers: { ...headers, ...authorization } } };
-}
-
-/** Splits an attempt's fields into the JSON body and the other fields, as an HTTP request would. */
-function splitBodyFromFields(
-  attempt: Attempt,
-): Pick<DirectRequest, "fields" | "body"> {
-  const { op, fields: given, message } = attempt.operation;
-  const all = messageFieldsOf({ op, fields: given }, serverTimeoutMsOf(attempt));
-  const fields: Record<string, unknown> = message === undefined ? {} : { message };
-  const inBody: Record<string, unknown> = {};
-  for (const name of Object.keys(all)) {
-    if (all[name] === undefined || name === "op") continue;
-    (httpFieldLocationsOf(op).get(name) === "body" ? inBody : fields)[name] = all[name];
+  #passOn(): void {
+    const { first } = this.#waiting;
+    if (first === undefined) return void this.#reads--;
+    this.#waiting.delete(first);
+    first.item();
   }
-  return {
-    fields,
-    body: specOf(op).body === undefined ? undefined : stringifyWithRawValues(inBody),
-  };
+}
+
+/** Whether a field means to the node what its JSON would. */
+function isPlainField(field: unknown): boolean {
+  return typeof field === "string"
+    ? field.length <= FIELD_LENGTH_MAX
+    : typeof field === "boolean" || (Number.isSafeInteger(field) && !Object.is(field, -0));
+}
+
+function resultOf({ json, entries, message, error, from }: DirectResponse): AttemptResult {
+  if (error) return { kind: "failure", failure: { ...error, kind: "responded" }, from };
+  const body = message ?? (entries ? withParsedValues(entries) : tryParseJsonKeepingRaw(json!));
+  return { kind: "success", body, status: 200, from };
+}
+
+interface Entry {
+  value?: unknown;
+  readonly encoding?: "base64";
+}
+
+function withParsedValues(entries: Entry & { readonly items?: readonly Entry[] }): object {
+  for (const entry of entries.items ?? [entries]) {
+    const { value: json, encoding } = entry;
+    if (typeof json !== "string") continue;
+    entry.value = JSON.parse(json);
+    attachRawValue(entry, new RawValue(json, encoding));
+  }
+  return entries;
 }

@@ -1,9 +1,9 @@
 // Sends one attempt over HTTP, and reads its response.
 
 import { type OperationName, specOf } from "@raftkv/core/api";
-import { encodeStoreMediaRange, type StoreIdentity } from "@raftkv/core/identity";
-import { type HttpRequest, httpRequestOf, type OperationRequest } from "../wire/operation.ts";
-import { isFailureBody, isStream, tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
+import { encodeStoreMediaRange } from "@raftkv/core/identity";
+import { type HttpRequest, httpRequestOf } from "../wire/operation.ts";
+import { isFailureBody, tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import { responseSourceOf } from "../wire/response_source.ts";
 import {
   ABORT_REASONS,
@@ -48,12 +48,11 @@ export interface PreparedHttpExchange {
  */
 const DRAIN_BYTES_MAX = 65_536;
 
-/** Returns the HTTP request of an operation for one store, with the timeout that the node is to use. */
-export function httpRequestToStore(
-  operation: OperationRequest,
-  { store, serverMs }: { readonly store: StoreIdentity; readonly serverMs: unknown },
-): HttpRequest {
-  const fields = { ...operation.fields, timeout: serverMs && `${serverMs}ms` };
+/** Returns the HTTP request of an attempt, which names its store and the node's timeout. */
+function httpRequestOfAttempt(attempt: Attempt): HttpRequest {
+  const { operation, idempotencyKey, store = {} } = attempt;
+  const serverMs = serverTimeoutMsOf(attempt);
+  const fields = { ...operation.fields, idempotencyKey, timeout: serverMs && `${serverMs}ms` };
   const request = httpRequestOf({ ...operation, fields });
   const range = encodeStoreMediaRange(store);
   const headers = { ...request.headers };
@@ -67,11 +66,8 @@ export function prepareExchange(
   attempt: Attempt,
   fetches: FetchFunctions,
 ): PreparedHttpExchange {
-  const { operation, request, signal, store = {} } = attempt;
-  const { target, ...init } = httpRequestToStore(operation, {
-    store,
-    serverMs: serverTimeoutMsOf(attempt),
-  });
+  const { operation, request, signal } = attempt;
+  const { target, ...init } = httpRequestOfAttempt(attempt);
   const fetch = request === "read" ? fetches.fetch : fetches.fetchOnce ?? fetches.fetch;
   const mayBeResent = request !== "read" && fetches.fetchOnce === null;
   let isSmall = ((init.body as { length: number } | undefined)?.length ?? 0) <= DRAIN_BYTES_MAX;
@@ -102,9 +98,10 @@ export function prepareExchange(
   };
 }
 
-/** Cancels the body stream of a result that nobody will read, which releases its connection. */
+/** Cancels the stream or watch in a result that nobody will read, which releases its connection. */
 export function cancelResultBody(result: AttemptResult): void {
-  if (result.kind === "success" && isStream(result.body)) result.body.cancel().catch(() => {});
+  const { cancel } = Object(result.kind === "success" && result.body);
+  if (typeof cancel === "function") cancel.call(Object(result).body)?.catch(() => {});
 }
 
 /** Reads the response to an operation. */

@@ -34,11 +34,6 @@ export type SocketMessage = Readonly<Record<string, unknown>>;
 /** Called with each message of a request or watch, and with null when the connection has ended. */
 export interface Listener {
   (message: SocketMessage | null): void;
-  /**
-   * Called if a new socket has replaced the request's socket, because the network dropped the old
-   * one or its node has no leader.
-   */
-  onStranded?: (() => void) | undefined;
   /** The time at which the request was queued on the socket. */
   sentMs?: number;
   /** The length of the frame that carries the request, in characters. */
@@ -91,7 +86,7 @@ export class SocketMultiplexer {
    */
   request(fields: Readonly<Record<string, unknown>>, listener?: Listener): number | null {
     const id = this.#ids + 1;
-    const text = stringifyWithRawValues({ id, ...fields });
+    const text = `{"id":${id},${stringifyWithRawValues(fields).slice(1)}`;
     if (text.length > FRAME_LENGTH_MAX || isTooDeep(text)) return null;
     this.#ids = id;
     if (this.#outgoing === null) {

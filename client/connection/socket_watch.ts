@@ -4,8 +4,9 @@ import { isApiErrorObject, isWatchMessage } from "../wire/response_checks.ts";
 import { unrecognizedResponseFailure } from "./attempt.ts";
 import { SOCKET_SILENCE_MS_MAX } from "./limits.ts";
 import { TimeLimitExceededError } from "../time/request_scope.ts";
-import type { SocketMessage } from "./socket.ts";
+import type { SocketMessage, SocketMultiplexer } from "./socket.ts";
 import type { SocketConnection } from "./subchannel.ts";
+import { UnreadMessages } from "./unread_messages.ts";
 import type { WatchMessage } from "../wire/watch_message.ts";
 import { WatchBroken, type WatchFields } from "./watch_stream.ts";
 
@@ -15,85 +16,82 @@ import { WatchBroken, type WatchFields } from "./watch_stream.ts";
  */
 const BUFFERED_MESSAGES_MAX = 1_024;
 
-/** A watch on an open socket. */
+/** A watch on an open socket, native or of Deno KV. */
 export class SocketWatch {
-  readonly #subchannel: SocketConnection;
-  readonly #waiting: (SocketMessage | null)[] = [];
-  #wake: () => void = () => {};
-  readonly #watch: number | null;
-  #isFull = false;
-  #isCanceled = false;
+  readonly unread: UnreadMessages<SocketMessage>;
+  #sendCancel = () => {};
 
-  constructor(subchannel: SocketConnection, fields: WatchFields, signal: AbortSignal) {
-    this.#subchannel = subchannel;
-    const { socket } = subchannel;
-    const { prevKv, ...others } = fields;
-    const asked = { op: "watch", ...others, ...prevKv === undefined ? {} : { prevKv: true } };
-    // The response and the events have the same id.
-    this.#watch = socket.request(asked, (message) => this.#push(message));
-    if (this.#watch === null) this.#push(null);
-    else socket.follow(this.#watch, (message) => this.#push(message));
-    if (signal.aborted) this.#push(null);
-    signal.addEventListener("abort", () => {
-      this.#push(null);
-      // Retire a silent socket, or the next watch would wait on it for just as long.
-      if (
-        signal.reason instanceof TimeLimitExceededError &&
-        subchannel.quietMs >= SOCKET_SILENCE_MS_MAX
-      ) {
-        subchannel.retire();
-      }
-      // A consumer that has stopped reading would leave the socket busy.
-      this.#cancel();
-    }, { once: true });
+  constructor(unread: UnreadMessages<SocketMessage>) {
+    this.unread = unread;
   }
 
-  async *messages(): AsyncGenerator<WatchMessage, void, undefined> {
-    try {
-      const first = await this.#next();
-      if (first === null) throw connectionLostError();
-      yield { type: "opened", from: this.#subchannel.from, isAnnounced: true };
-      const begun = firstWatchMessageOf(first);
-      yield begun;
-      if (begun.type === "compacted") return;
-      for (;;) {
-        if (this.#isFull && this.#waiting.length === 0) return;
-        const message = await this.#next();
-        if (message === null) throw connectionLostError();
-        // The token is no longer permitted to watch these keys.
-        if (isApiErrorObject(message.error)) {
-          throw new WatchBroken({ ...message.error, kind: "responded" });
-        }
-        if (!isWatchMessage(message)) throw new WatchBroken(unrecognizedResponseFailure(200));
-        const { leaderId } = this.#subchannel.from;
-        yield message.type === "bookmark" ? { ...message, leaderId } : message;
-      }
-    } finally {
-      this.#cancel();
+  /** Takes a message, or null if the socket has ended. */
+  readonly push = (message: SocketMessage | null): void => {
+    if (message === null || message.type === "ended" || !this.unread.add(message)) this.cancel();
+  };
+
+  /** Takes the messages of the watch that was requested with this id. */
+  follow(socket: SocketMultiplexer, id: number): this {
+    socket.follow(id, this.push);
+    this.#sendCancel = () => {
+      this.#sendCancel = () => {};
+      // In this order, since a socket that is being replaced closes once it has no watch left.
+      socket.request({ op: "cancel", watch: id });
+      socket.forget(id);
+    };
+    return this;
+  }
+
+  /** Ends the watch, after the messages that have arrived. */
+  cancel(): void {
+    this.unread.end();
+    this.#sendCancel();
+  }
+}
+
+/** Requests a native watch at once, and returns its messages. The caller must abort the signal at its end. */
+export function openSocketWatch(
+  connection: SocketConnection,
+  { prevKv, ...others }: WatchFields,
+  signal: AbortSignal,
+): AsyncGenerator<WatchMessage, void, undefined> {
+  const { socket } = connection;
+  const limits = { keepsAll: true, sizeOf: () => 1, sizeMax: BUFFERED_MESSAGES_MAX };
+  const watch = new SocketWatch(new UnreadMessages(limits));
+  // The response and the events have the same id.
+  const id = socket.request({ op: "watch", ...others, prevKv: prevKv && true }, watch.push);
+  if (id !== null) watch.follow(socket, id);
+  if (id === null || signal.aborted) watch.cancel();
+  signal.addEventListener("abort", () => {
+    // Retire a silent socket, or the next watch would wait on it for just as long.
+    const isSilent = signal.reason instanceof TimeLimitExceededError &&
+      connection.quietMs >= SOCKET_SILENCE_MS_MAX;
+    if (isSilent) connection.retire();
+    watch.cancel();
+  }, { once: true });
+  return messagesOf(watch, connection);
+}
+
+async function* messagesOf(
+  { unread }: SocketWatch,
+  connection: SocketConnection,
+): AsyncGenerator<WatchMessage, void, undefined> {
+  const first = await unread.next();
+  if (first === null) throw connectionLostError();
+  yield { type: "opened", from: connection.from, isAnnounced: true };
+  const begun = firstWatchMessageOf(first);
+  yield begun;
+  if (begun.type === "compacted") return;
+  for (let message; (message = await unread.next()) !== null;) {
+    // The token is no longer permitted to watch these keys.
+    if (isApiErrorObject(message.error)) {
+      throw new WatchBroken({ ...message.error, kind: "responded" });
     }
+    if (!isWatchMessage(message)) throw new WatchBroken(unrecognizedResponseFailure(200));
+    const { leaderId } = connection.from;
+    yield message.type === "bookmark" ? { ...message, leaderId } : message;
   }
-
-  #push(message: SocketMessage | null): void {
-    if (this.#isFull) return;
-    this.#waiting.push(message);
-    if (this.#waiting.length > BUFFERED_MESSAGES_MAX) {
-      this.#isFull = true;
-      this.#cancel();
-    }
-    this.#wake();
-  }
-
-  async #next(): Promise<SocketMessage | null> {
-    if (this.#waiting.length === 0) await new Promise<void>((resolve) => this.#wake = resolve);
-    return this.#waiting.shift() ?? null;
-  }
-
-  #cancel(): void {
-    if (this.#watch === null || this.#isCanceled) return;
-    this.#isCanceled = true;
-    this.#subchannel.socket.forget(this.#watch);
-    this.#subchannel.socket.request({ op: "cancel", watch: this.#watch });
-  }
+  if (!unread.isFull) throw connectionLostError();
 }
 
 /**

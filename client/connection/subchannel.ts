@@ -1,11 +1,23 @@
 // One WebSocket to a node, from its dial to its end. It turns what happens into the events of states.ts.
 
 import { OPERATIONS } from "@raftkv/core/api";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import type { Timers } from "../time/timers.ts";
+import { encodeMessage, type OperationRequest } from "../wire/operation.ts";
+import { isApiErrorObject } from "../wire/response_checks.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
+import {
+  type AttemptFailure,
+  type AttemptResult,
+  noResponseResult,
+  serverTimeoutMsOf,
+  unrecognizedResponseFailure,
+} from "./attempt.ts";
 import { SLOW_RESPONSE_THRESHOLD_MS, TRANSFER_MS_PER_CHARACTER } from "./limits.ts";
+import type { Link, LinkRequest } from "./link.ts";
 import {
   type ClientSocket,
+  type Listener,
   type OpenSocket,
   type SocketMessage,
   SocketMultiplexer,
@@ -36,8 +48,12 @@ export interface SocketConnectionContext {
   readonly onChange: () => void;
 }
 
+/** The listener of a request, with the attempt that waits for its response. */
+type RequestListener = Listener & { request?: LinkRequest | undefined };
+
 /** One WebSocket connection to a node, with its state and the times that show whether it is alive. */
-export class SocketConnection {
+export class SocketConnection implements Link {
+  readonly isOwn = false;
   readonly socket: SocketMultiplexer;
   /** Resolves when the connection is closed. */
   readonly closed: Promise<void>;
@@ -46,6 +62,8 @@ export class SocketConnection {
   readonly #webSocket: ClientSocket;
   #state: SocketState;
   #from: ResponseSource = { nodeId: null, leaderId: null };
+  /** Whether the node takes the values of Deno KV as JSON. */
+  #takesJson = false;
   #isReferenced = true;
   /**
    * The time of the node's `hello`, or the last time it was known to have a leader; null before the
@@ -133,6 +151,10 @@ export class SocketConnection {
     return this.#ageOf(this.#state.askedMs);
   }
 
+  get heardMs(): number {
+    return this.#heardMs;
+  }
+
   /** The time since the last message from the node. */
   get quietMs(): number {
     return this.#ageOf(this.#heardMs);
@@ -141,6 +163,43 @@ export class SocketConnection {
   /** Whether the socket is ready, and has received a message after `timeMs`. */
   isHeardSince(timeMs: number): boolean {
     return this.#heardMs > timeMs && this.state.kind === "ready";
+  }
+
+  start(request: LinkRequest): boolean {
+    const { operation: { op, fields, message }, idempotencyKey, mayPing } = request.attempt;
+    const bytes = message && encodeMessage(message, this.#takesJson);
+    if (bytes !== undefined && bytes.length > WEBSOCKET_REQUEST_BYTES_MAX) return false;
+    const timeout = serverTimeoutMsOf(request.attempt);
+    const listener = this.#newListener();
+    listener.request = request;
+    const id = this.socket.request(
+      mayPing
+        ? { op: "ping" }
+        : { op, ...fields, idempotencyKey, timeout, message: bytes?.toBase64() },
+      listener,
+    );
+    request.id = id ?? 0;
+    return id !== null;
+  }
+
+  forget({ id }: LinkRequest, { isUnanswered }: { readonly isUnanswered: boolean }): void {
+    const listener: RequestListener | undefined = this.socket.requests.get(id);
+    if (listener !== undefined) listener.request = undefined;
+    this.socket.forget(id);
+    if (isUnanswered) this.suspect("unanswered_request");
+  }
+
+  /**
+   * Returns a listener that ends its request, and then drops it. The JavaScript engine keeps a map's
+   * old hash tables for a long time, and through the listener they would keep the whole request.
+   */
+  #newListener(): RequestListener {
+    const listener: RequestListener = (message) => {
+      const { request } = listener;
+      listener.request = undefined;
+      request?.end(resultOfMessage(request.attempt.operation, message, this.#from));
+    };
+    return listener;
   }
 
   /**
@@ -181,7 +240,7 @@ export class SocketConnection {
     this.#apply("retired");
     this.#context.onChange();
     this.#endWatches();
-    if (isStranded) this.socket.requests.forEach((listener) => listener.onStranded?.());
+    if (isStranded) this.socket.requests.forEach((each: RequestListener) => each.request?.strand());
   }
 
   close(): void {
@@ -222,6 +281,7 @@ export class SocketConnection {
   #onNotice(message: SocketMessage): void {
     const { type, membersIndex } = message;
     if (type !== "hello" && type !== "leader") return;
+    if (type === "hello") this.#takesJson = message.denoKvJson === true;
     if (type === "hello" || this.#from.leaderId !== null) this.#hadLeaderMs = this.#heardMs;
     this.#from = {
       nodeId: stringFieldOf(message, "nodeId") ?? this.#from.nodeId,
@@ -266,6 +326,28 @@ export class SocketConnection {
     this.socket.end();
     this.#context.onChange();
   }
+}
+
+/** Returns null for a read of Deno KV whose response is too large for a message. */
+function resultOfMessage(
+  operation: OperationRequest,
+  message: SocketMessage | null,
+  from: ResponseSource,
+): AttemptResult | null {
+  if (message === null) return noResponseResult({ kind: "lost", message: "The connection broke" });
+  let { result: body, error } = message;
+  if (body === undefined) {
+    const failure: AttemptFailure = isApiErrorObject(error)
+      ? { ...error, kind: "responded" }
+      : unrecognizedResponseFailure(200);
+    return { kind: "failure", failure, from };
+  }
+  if (operation.message !== undefined) {
+    const output: SocketMessage = Object(body);
+    if (operation.op === "snapshotRead" && output.isLarge === true) return null;
+    if (typeof output.message === "string") body = Uint8Array.fromBase64(output.message);
+  }
+  return { kind: "success", body, status: 200, from };
 }
 
 function isDrainingOrClosed({ kind }: SocketState): boolean {

@@ -9,6 +9,7 @@ import {
   unrecognizedResponseFailure,
 } from "./attempt.ts";
 import type { HttpChannel } from "./http_channel.ts";
+import { onAbort } from "../time/request_scope.ts";
 import { classifyNetworkError } from "../wire/network_failure.ts";
 import { httpRequestOf } from "../wire/operation.ts";
 import { responseSourceOf } from "../wire/response_source.ts";
@@ -107,25 +108,31 @@ async function* linesOf(
   body: ReadableStream<Uint8Array>,
   signal: AbortSignal,
 ): AsyncGenerator<string> {
-  const reader = body.getReader();
-  // The signal does not end the response of every `fetch`, for example that of an embedded node.
-  const stop = () => void reader.cancel().catch(() => {});
-  signal.addEventListener("abort", stop, { once: true });
   const decoder = new TextDecoder();
   let rest = "";
+  for await (const chunk of chunksOf(body, signal)) {
+    // Only the new text is searched, since the line of one revision may have megabytes.
+    const lines = decoder.decode(chunk, { stream: true }).split("\n");
+    lines[0] = rest + lines[0];
+    rest = lines.pop() ?? "";
+    yield* lines.filter((line) => line !== "");
+  }
+}
+
+/** Yields the chunks of a watch's response until it ends, or the signal is aborted. */
+export async function* chunksOf(
+  body: ReadableStream<Uint8Array>,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const reader = body.getReader();
+  // The signal does not end the response of every `fetch`, for example that of an embedded node.
+  const stop = () => reader.cancel().catch(() => {});
+  const unlisten = onAbort(signal, stop);
   try {
-    for (;;) {
-      const { done, value } = await reader.read();
-      if (done) return;
-      // Only the new text is searched, since the line of one revision may have megabytes.
-      const lines = decoder.decode(value, { stream: true }).split("\n");
-      lines[0] = rest + lines[0];
-      rest = lines.pop() ?? "";
-      yield* lines.filter((line) => line !== "");
-    }
+    for (let chunk; !signal.aborted && (chunk = (await reader.read()).value);) yield chunk;
   } finally {
-    signal.removeEventListener("abort", stop);
+    unlisten();
     // Closes the connection if the caller stops reading.
-    await reader.cancel().catch(() => {});
+    await stop();
   }
 }

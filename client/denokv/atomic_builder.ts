@@ -27,7 +27,7 @@ import { encodeKey } from "./key_codec.ts";
 import { KvU64 } from "./kv_u64.ts";
 import { parseEnqueueArguments } from "./queue/arguments.ts";
 import type { Message } from "./queue/layout.ts";
-import { checkLimit, invalidRequestError } from "./refusal.ts";
+import { checkLimit, invalidRequestError, KV_LIMITS } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
 import { decodeValue, type EncodedValueOrPromise, encodeValue } from "./value_codec.ts";
 
@@ -102,7 +102,7 @@ export class AtomicBuilder implements AtomicOperation {
   enqueue(value: unknown, options?: KvEnqueueOptions): this {
     const given = { ...options };
     this.#messages.push({
-      message: encodeValue(parseEnqueueArguments(value, given)),
+      message: encodeValue(parseEnqueueArguments(value, given), KV_LIMITS.messageBytes),
       options: given,
     });
     return this;
@@ -149,7 +149,7 @@ export class AtomicBuilder implements AtomicOperation {
     const whole = Promise.all(values).then(writeOf);
     // The next line throws the same errors for invalid keys.
     whole.catch(() => {});
-    return { whole, mutations: writeOf(values.map(() => NO_VALUE)).mutations ?? [] };
+    return { whole, checks, mutations: writeOf(values.map(() => NO_VALUE)).mutations ?? [] };
   }
 
   /** Throws if the operation is awaited without `commit()`, which would silently write nothing. */

@@ -1,28 +1,28 @@
 // Exchanges messages with one database of a cluster.
 
+import { types } from "node:util";
 import { KvError, type KvErrorCode, type Timers } from "@raftkv/client";
-import { type KvConnectClient, onAbort, type QueueingOptions } from "@raftkv/client/kv-connect";
+import type { KvConnectClient, KvWatchOptions } from "@raftkv/client/kv-connect";
 import {
-  ATOMIC_WRITE,
   ATOMIC_WRITE_OUTPUT,
   type AtomicWrite,
   type AtomicWriteOutput,
+  type Check,
   type KvEntry,
   type Mutation,
   type ReadRange,
   type ReadRangeOutput,
-  SNAPSHOT_READ,
   SNAPSHOT_READ_OUTPUT,
   type SnapshotRead,
   type SnapshotReadOutput,
   WATCH,
   type Watch,
   WATCH_OUTPUT,
-  type WatchOutput,
 } from "@raftkv/core/kv-connect";
 import { type Bounds, writtenRangeOf } from "./key_range.ts";
+import { ReadMessage, touchesOf, WriteMessage } from "./messages.ts";
 import { PendingRanges } from "./pending_ranges.ts";
-import { checkLimit } from "./refusal.ts";
+import { checkLimit, KV_LIMITS } from "./refusal.ts";
 
 /** Failures whose cause is the request itself. `Deno.Kv` reports these as a `TypeError`. */
 const INVALID_REQUEST_CODES: ReadonlySet<KvErrorCode> = new Set([
@@ -47,10 +47,16 @@ export interface ClientReference {
 
 /** A write that is complete only once a `Blob` in one of its values has been read. */
 export interface UnfinishedWrite {
+  readonly checks: readonly Check[];
   /** Its mutations without their values. */
   readonly mutations: readonly Mutation[];
   readonly whole: Promise<AtomicWrite>;
 }
+
+/** How a write waits. `after` is the start of the watches that must see it. */
+type WriteOptions = Parameters<KvConnectClient["write"]>[2] & {
+  readonly after?: Promise<unknown> | undefined;
+};
 
 /** The response to a read with the revision that it has seen, and the date of a majority if that is known. */
 type TimedOutput = SnapshotReadOutput & { readonly asOf: string };
@@ -121,13 +127,11 @@ export class Connection {
 
   /** Applies a write at most once. */
   write(write: AtomicWrite | UnfinishedWrite): Promise<AtomicWriteOutput> {
-    const { mutations = [] } = write;
-    const ranges = mutations.map(writtenRangeOf);
-    const whole = this.#startingWatches.endOfCallsIn(ranges)?.then(() =>
-      "whole" in write ? write.whole : write
-    );
-    const output = this.#write(whole === undefined ? write : { whole, mutations }, {
+    const ranges = (write.mutations ?? []).map(writtenRangeOf);
+    const output = this.#write(write, {
       caller: this.#caller,
+      touches: () => touchesOf(write),
+      after: this.#startingWatches.endOfCallsIn(ranges),
     });
     this.#writes.add(ranges, output);
     return output;
@@ -168,21 +172,22 @@ export class Connection {
     keys: readonly string[],
     signal: AbortSignal,
   ): AsyncGenerator<(KvEntry | undefined)[]> {
-    const request = { keys: keys.map((key) => ({ key })) };
-    for await (const output of this.#watch(() => request, { signal, keepsAll: false })) {
-      yield (output.keys ?? []).map(({ entryIfChanged }) => entryIfChanged);
+    const message = WATCH.encode({ keys: keys.map((key) => ({ key })), takesJson: true });
+    const options = { signals: [signal, this.#closed.signal], keepsAll: false };
+    for await (const frame of this.#client.watch(this.#name, () => message, options)) {
+      if (frame.length === 0) continue;
+      yield (WATCH_OUTPUT.decode(frame).keys ?? []).map(({ entryIfChanged }) => entryIfChanged);
     }
   }
 
-  /** Yields every message of a watch of the keys below a prefix, which begins after a versionstamp. */
-  async *watchPrefix(
-    { prefix, after }: { readonly prefix: string; readonly after: string },
-    signal: AbortSignal,
-  ): AsyncGenerator<WatchOutput> {
-    for await (const output of this.#watch(() => ({ prefix, after }), { signal, keepsAll: true })) {
-      after = output.through ?? after;
-      yield output;
-    }
+  /** Yields the encoded messages of a watch of the keys below a prefix, and its states after resets. */
+  watchPrefix<State>(
+    requestOf: () => Required<Pick<Watch, "prefix" | "after">>,
+    { signals, restart }: Required<Omit<KvWatchOptions<State>, "keepsAll">>,
+  ): AsyncGenerator<Uint8Array | State> {
+    const messageOf = () => WATCH.encode({ ...requestOf(), takesJson: true });
+    const options = { signals: [...signals, this.#closed.signal], keepsAll: true, restart };
+    return this.#client.watch(this.#name, messageOf, options);
   }
 
   /** Ends the handle's watches, refuses further requests, and releases the client. */
@@ -195,27 +200,6 @@ export class Connection {
     return { caller: this.#caller, after: this.#writes.endOfCallsIn(ranges) };
   }
 
-  async *#watch(
-    requestOf: () => Watch,
-    { signal, keepsAll }: { readonly signal: AbortSignal; readonly keepsAll: boolean },
-  ): AsyncGenerator<WatchOutput> {
-    const signals = [signal, this.#closed.signal];
-    if (signals.some(({ aborted }) => aborted)) return;
-    const ended = new AbortController();
-    const unlisten = signals.map((each) => onAbort(each, () => ended.abort()));
-    const messageOf = () => WATCH.encode(requestOf());
-    try {
-      for await (
-        const frame of this.#client.watch(this.#name, messageOf, { signal: ended.signal, keepsAll })
-      ) {
-        // One revision may change any number of keys.
-        if (frame.length > 0) yield WATCH_OUTPUT.decode(frame, Infinity);
-      }
-    } finally {
-      for (const each of unlisten) each();
-    }
-  }
-
   async #read(
     request: SnapshotRead,
     options: Parameters<KvConnectClient["read"]>[2],
@@ -224,19 +208,24 @@ export class Connection {
       for (const bound of [start, end]) checkLimit(bound, "readKeyBytes");
     }
     this.#closed.signal.throwIfAborted();
-    const response = this.#client.read(this.#name, SNAPSHOT_READ.encode(request), options);
-    return SNAPSHOT_READ_OUTPUT.decode(await invalidRequestAsTypeError(response));
+    const output = await this.#client.read(this.#name, new ReadMessage(request), options)
+      .catch(rethrowInvalidRequestAsTypeError);
+    return types.isUint8Array(output) ? SNAPSHOT_READ_OUTPUT.decode(output) : output;
   }
 
   async #write(
     write: AtomicWrite | UnfinishedWrite,
-    options: QueueingOptions,
+    { after, ...options }: WriteOptions,
   ): Promise<AtomicWriteOutput> {
     this.#closed.signal.throwIfAborted();
-    const encode = (whole: AtomicWrite) => ATOMIC_WRITE.encode(whole);
-    const message = "whole" in write ? write.whole.then(encode) : encode(write);
-    const response = this.#client.write(this.#name, message, options);
-    return ATOMIC_WRITE_OUTPUT.decode(await invalidRequestAsTypeError(response));
+    const isUnfinished = "whole" in write;
+    const message = new WriteMessage(write, isUnfinished ? KV_LIMITS.valueBytes : 0);
+    const whole = isUnfinished
+      ? Promise.all([write.whole, after]).then(([whole]) => new WriteMessage(whole))
+      : after?.then(() => message);
+    const output = await this.#client.write(this.#name, message, { ...options, whole })
+      .catch(rethrowInvalidRequestAsTypeError);
+    return types.isUint8Array(output) ? ATOMIC_WRITE_OUTPUT.decode(output) : output;
   }
 }
 
@@ -244,13 +233,9 @@ function rangesOf({ ranges = [] }: SnapshotReadOutput): readonly ReadRangeOutput
   return ranges;
 }
 
-async function invalidRequestAsTypeError(response: Promise<Uint8Array>): Promise<Uint8Array> {
-  try {
-    return await response;
-  } catch (cause) {
-    if (!(cause instanceof KvError && INVALID_REQUEST_CODES.has(cause.code))) throw cause;
-    throw new TypeError(cause.message.replace(/\.$/, ""), { cause });
-  }
+function rethrowInvalidRequestAsTypeError(cause: unknown): never {
+  if (!(cause instanceof KvError && INVALID_REQUEST_CODES.has(cause.code))) throw cause;
+  throw new TypeError(cause.message.replace(/\.$/, ""), { cause });
 }
 
 /** Whether a request failed because its range has too many keys or bytes. */

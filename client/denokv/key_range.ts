@@ -1,6 +1,7 @@
 // Converts list selectors into ranges of encoded keys, and handles cursors. As in `Deno.Kv`, a
 // cursor is the last key in base64url, without the prefix that all keys of the range share.
 
+import { commonPrefixOf } from "@raftkv/client/kv-connect";
 import { type Mutation, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import type { KvKey } from "./deno_kv.ts";
 import { encodeKey } from "./key_codec.ts";
@@ -49,7 +50,7 @@ export function rangeOf(selector: Selector): KeyRange {
     .map((key) => key === undefined ? key : encodeKey(key));
   if (prefix === undefined) {
     if (start > end) throw invalidRequestError("startAfterEnd");
-    return { start, end, shared: commonPrefix(start, end) };
+    return { start, end, shared: commonPrefixOf(start, end) };
   }
   const isBelow = (key: string) => key !== prefix && key.startsWith(prefix);
   if (!isBelow(start)) throw invalidRequestError("startOutside");
@@ -79,12 +80,6 @@ export function rangeAfterCursor(
   const rest = reverse ? { start, end: key } : { start: `${key}\0`, end };
   if (rest.start < start || rest.end > end) throw invalidRequestError("cursorRange");
   return rest;
-}
-
-function commonPrefix(one: string, other: string): string {
-  let length = 0;
-  while (length < one.length && one[length] === other[length]) length++;
-  return one.slice(0, length);
 }
 
 /** Returns the range of the keys that extend an encoded key by further parts. */

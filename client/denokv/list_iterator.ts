@@ -33,14 +33,20 @@ interface ListRequest<Item> {
  * where an earlier one broke off.
  */
 export class ListIterator<Item> implements KvCursorIterator<Item> {
-  readonly #resume: () => AsyncGenerator<Item, undefined>;
-  #items: AsyncGenerator<Item, undefined>;
+  readonly #resume: () => AsyncGenerator<readonly KvEntry[], undefined>;
+  readonly #request: ListRequest<Item>;
+  #batches: AsyncGenerator<readonly KvEntry[], undefined>;
+  /** The entries of the present batch that the program has not had, last first. */
+  #entries: KvEntry[] = [];
+  /** The last of the calls of `next` that wait for a batch; null if none does. */
+  #lastWaiting: Promise<unknown> | null = null;
+  #range: KeyRange | undefined;
   #count = 0;
   /**
-   * The list's position: an encoded cursor, or the last key. Few programs read the cursor after
+   * The list's position: an encoded cursor, or the last entry. Few programs read the cursor after
    * each entry, so it is encoded on demand.
    */
-  #position: string | { readonly range: KeyRange; readonly key: string } | undefined;
+  #position: string | KvEntry | undefined;
   #batchSize: number;
 
   constructor(database: Database, request: ListRequest<Item>) {
@@ -50,9 +56,9 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
     this.#batchSize = batchSize ?? Math.min(limit ?? BATCH_SIZE_DEFAULT, BATCH_SIZE_FROM_LIMIT_MAX);
     checkPositiveInteger("batchSize", this.#batchSize);
     this.#position = cursor || undefined;
-    const copy = { ...request, options: { ...options }, selector: parseSelector(selector) };
-    this.#resume = () => this.#read(database, copy);
-    this.#items = this.#resume();
+    this.#request = { ...request, options: { ...options }, selector: parseSelector(selector) };
+    this.#resume = () => this.#read(database);
+    this.#batches = this.#resume();
   }
 
   get cursor(): string {
@@ -63,16 +69,17 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
 
   get #cursor(): string | undefined {
     const position = this.#position;
-    return typeof position === "object" ? encodeCursor(position.range, position.key) : position;
+    return typeof position === "object" ? encodeCursor(this.#range!, position.key ?? "") : position;
   }
 
   async next(): Promise<IteratorResult<Item, undefined>> {
+    if (this.#lastWaiting === null && this.#entries.length > 0) return this.#take();
+    const load = () => this.#loadAndTake();
+    const result = this.#lastWaiting = this.#lastWaiting?.then(load, load) ?? load();
     try {
-      return await this.#items.next();
-    } catch (error) {
-      // A generator that has thrown is done, which a caller would take for the end of the range.
-      this.#items = this.#resume();
-      throw error;
+      return await result;
+    } finally {
+      if (this.#lastWaiting === result) this.#lastWaiting = null;
     }
   }
 
@@ -80,23 +87,38 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
     return this;
   }
 
-  async *#read(
-    database: Database,
-    { selector, options: { limit = Infinity, reverse = false }, keysOnly, itemOf }: ListRequest<
-      Item
-    >,
-  ): AsyncGenerator<Item, undefined> {
+  #take(): IteratorResult<Item, undefined> {
+    const entry = this.#position = this.#entries.pop()!;
+    const value = this.#request.itemOf(entry);
+    if (++this.#count === this.#request.options.limit) this.#entries = [];
+    return { value, done: false };
+  }
+
+  async #loadAndTake(): Promise<IteratorResult<Item, undefined>> {
+    while (this.#entries.length === 0) {
+      const { done, value } = await this.#batches.next().catch((error) => {
+        // A generator that has thrown is done, which a caller would take for the end of the range.
+        this.#batches = this.#resume();
+        throw error;
+      });
+      if (done) return { value: undefined, done };
+      this.#entries = value.toReversed();
+    }
+    return this.#take();
+  }
+
+  /** Yields the batches. It goes on only when the program has had all entries of the last one. */
+  async *#read(database: Database): AsyncGenerator<readonly KvEntry[], undefined> {
     if (this.#batchSize > KV_LIMITS.entries) throw invalidRequestError("entries");
-    const range = rangeOf(selector);
+    const { selector, options: { limit, reverse = false }, keysOnly } = this.#request;
+    const range = this.#range = rangeOf(selector);
     const isHidden = ({ key = "" }: KvEntry) => isHiddenIn(range, key);
-    for (let bounds = rangeAfterCursor(range, { cursor: this.#cursor, reverse });;) {
-      const batch = await this.#readBatch(database, { ...bounds, reverse, keysOnly });
+    let bounds = rangeAfterCursor(range, { cursor: this.#cursor, reverse });
+    for (;;) {
+      const batch = await this.#readBatch(database, { ...bounds, reverse: !!reverse, keysOnly });
       const queueAt = batch.findIndex(isHidden);
-      for (const entry of queueAt < 0 ? batch : batch.slice(0, queueAt)) {
-        this.#position = { range, key: entry.key ?? "" };
-        yield itemOf(entry);
-        if (++this.#count === limit) return;
-      }
+      yield queueAt < 0 ? batch : batch.slice(0, queueAt);
+      if (this.#count === limit) return;
       if (queueAt >= 0) {
         bounds = {
           ...bounds,

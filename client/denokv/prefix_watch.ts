@@ -3,16 +3,15 @@
 
 import { KvError } from "@raftkv/client";
 import { checkOptionNames, type OptionNames } from "@raftkv/client/direct";
-import { backoffMs, onAbort } from "@raftkv/client/kv-connect";
 import { fromHex, toHex } from "@raftkv/core/bytes";
-import type { KvEntry as EncodedEntry } from "@raftkv/core/kv-connect";
+import { type KvEntry as EncodedEntry, WATCH_OUTPUT } from "@raftkv/core/kv-connect";
 import { isRangeTooLarge } from "./connection.ts";
 import type { Database } from "./database.ts";
 import type { KvChange, KvKey, KvWatchPrefixOptions } from "./deno_kv.ts";
 import { decodeEntry, decodeKeyAndVersionstamp } from "./entry.ts";
 import { encodeKey } from "./key_codec.ts";
 import { type Bounds, rangeUnderPrefix } from "./key_range.ts";
-import { InterruptibleSleep, isTransient } from "./queue/alarm.ts";
+import { isTransient } from "./queue/alarm.ts";
 import { isHiddenIn, QUEUE_RANGE } from "./queue/layout.ts";
 import { checkLimit, invalidRequestError, KV_LIMITS } from "./refusal.ts";
 import { streamOf } from "./watch_stream.ts";
@@ -78,49 +77,43 @@ class PrefixWatch<T> {
 
   async *changes(): AsyncGenerator<KvChange<T>, void> {
     const { connection, closing } = this.#database;
-    const ended = new AbortController();
-    const unlisten = [closing, this.cancelled.signal].map((each) =>
-      onAbort(each, () => ended.abort())
-    );
-    const pause = new InterruptibleSleep(connection.timers, ended.signal);
+    const signals = [closing, this.cancelled.signal];
     try {
-      for (let failures = 0; !ended.signal.aborted && !closing.aborted; failures++) {
-        try {
-          if (this.#through === null) yield await this.#reset(ended.signal);
-          for await (const change of this.#follow(ended.signal)) {
-            failures = 0;
-            yield change;
-          }
-        } catch (error) {
-          if (ended.signal.aborted) return;
-          if (!isOutOfHistory(error) && !(this.#hasBegun && isTransient(error))) throw error;
-        }
-        // Under load, a short history may be compacted again before each watch begins.
-        await pause.wait(backoffMs(failures + 1, connection.random()));
-      }
-    } finally {
-      for (const each of unlisten) each();
+      this.#through = await this.#through;
+    } catch (error) {
+      if (signals.some(({ aborted }) => aborted)) return;
+      throw error;
+    }
+    const isBehind = () =>
+      this.#through === null || this.#generation !== connection.storeGeneration;
+    const reset = (signal: AbortSignal) =>
+      this.#reset(signal).catch((error) => {
+        if (isOutOfHistory(error) || (this.#hasBegun && isTransient(error))) return null;
+        throw error;
+      });
+    const requestOf = () => ({ prefix: this.#prefix, after: this.#through as string });
+    for await (
+      const item of connection.watchPrefix(requestOf, { signals, restart: { isBehind, reset } })
+    ) {
+      if ("type" in item) yield item;
+      else if (item.length > 0 && !isBehind()) yield* this.#changesIn(item);
     }
   }
 
-  /** Yields changes until the watch ends, or needs a reset. */
-  async *#follow(signal: AbortSignal): AsyncGenerator<KvChange<T>, void> {
-    const { connection } = this.#database;
-    const watch = { prefix: this.#prefix, after: await this.#through! };
-    for await (const { changes = [], through = null } of connection.watchPrefix(watch, signal)) {
-      this.#hasBegun = true;
-      this.#through = this.#generation === connection.storeGeneration ? through : null;
-      if (this.#through === null) return;
-      const { key, versionstamp } = this.#handled;
-      const handledAt = changes.findIndex((each) =>
-        each.key === key && each.versionstamp === versionstamp
-      );
-      for (const change of changes.slice(handledAt + 1)) {
-        if (isHiddenIn(this.#range, change.key ?? "")) continue;
-        yield change.encoding === undefined
-          ? { type: "delete", ...decodeKeyAndVersionstamp(change) }
-          : { type: "set", ...decodeEntry<T>(change) };
-      }
+  *#changesIn(frame: Uint8Array): Generator<KvChange<T>, void> {
+    // One revision may change any number of keys.
+    const { changes = [], through = null } = WATCH_OUTPUT.decode(frame, Infinity);
+    this.#hasBegun = true;
+    this.#through = through;
+    const { key, versionstamp } = this.#handled;
+    const handledAt = changes.findIndex((each) =>
+      each.key === key && each.versionstamp === versionstamp
+    );
+    for (const change of changes.slice(handledAt + 1)) {
+      if (isHiddenIn(this.#range, change.key ?? "")) continue;
+      yield change.encoding === undefined
+        ? { type: "delete", ...decodeKeyAndVersionstamp(change) }
+        : { type: "set", ...decodeEntry<T>(change) };
     }
   }
 
@@ -129,6 +122,7 @@ class PrefixWatch<T> {
     const { connection } = this.#database;
     const entries: EncodedEntry[] = [];
     let at: { readonly asOf?: string } = {};
+    this.#through = null;
     this.#generation = connection.storeGeneration;
     this.#handled = {};
     for (let { start } = this.#range, limit: number = KV_LIMITS.entries;;) {

@@ -6,29 +6,32 @@
  */
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
-import { MESSAGE_RESULT_BYTES_MAX, WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import type { Fetch } from "../connection/http.ts";
 import type { TokenSource } from "../connection/access_token.ts";
 import type { Discovery } from "../nodes/discovery.ts";
 import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
 import { Limiter } from "../time/limiter.ts";
-import { onAbort, RequestScope } from "../time/request_scope.ts";
-import type { Call } from "../wire/operation.ts";
+import { onAbort, type RequestScope } from "../time/request_scope.ts";
+import type { Call, Touch, UnencodedMessage } from "../wire/operation.ts";
 import { Requester } from "../request/requester.ts";
 import { hasShape, isStream } from "../wire/response_checks.ts";
-import { backoffMs } from "../time/backoff.ts";
+import { SocketWatch } from "../connection/socket_watch.ts";
+import { WatchBroken } from "../connection/watch_stream.ts";
+import { follow, type WatchConnection, type WatchSource } from "../watch/follow.ts";
 import type { Timers } from "../time/timers.ts";
 import { isBytes } from "../wire/raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
 import { createRequestStack } from "../parts.ts";
 import { createInterceptionCheck } from "../runtime/choice.ts";
-import { sendWatch } from "./socket_watches.ts";
-import { framesOf, readAhead, UnreadMessages } from "./watch_frames.ts";
+import { httpFramesOf, readAhead, sendWatch, socketFramesOf } from "./watch_frames.ts";
 import { type WatchConnectionPool, WatchPools } from "./watch_pools.ts";
 
 export { checkConnectOptions } from "../options.ts";
-export { backoffMs, onAbort };
+export { commonPrefixOf } from "../request/touched_keys.ts";
+export { backoffMs } from "../time/backoff.ts";
+export { onAbort, type Touch };
 
 /**
  * The longest wait for a request's first attempt before the client also sends it to a second node:
@@ -53,7 +56,7 @@ export interface DatabaseMetadata {
 }
 
 /** How a read or write waits for its turn. */
-export interface QueueingOptions {
+interface QueueingOptions {
   /**
    * Identifies one of several callers that share the client. Each then has its own queue, so that the
    * others do not wait for the whole of its bursts.
@@ -66,10 +69,28 @@ export interface QueueingOptions {
   readonly skipsQueue?: boolean | undefined;
 }
 
-/** The pool of a watch, which it enters at its first HTTP request. */
-interface WatchHttpState {
-  pool?: WatchConnectionPool;
+/** A request as bytes, or as an object that can be encoded. */
+type RequestMessage = Uint8Array | UnencodedMessage;
+
+/** The response to a request. A node on the same thread responds to an object with an object. */
+type ResponseTo<Message> = Message extends Uint8Array ? Uint8Array : object;
+
+/** How a watch goes on, and what ends it. */
+export interface KvWatchOptions<State> {
+  /** They end the watch without an error. */
+  readonly signals: readonly AbortSignal[];
+  /** Without it, the watch may skip to the latest message if its caller is slow. */
+  readonly keepsAll: boolean;
+  /** For a watch that can fall behind the store's history: how it begins again. */
+  readonly restart?: {
+    isBehind(): boolean;
+    /** Reads the current state, which the watch yields. Resolves to null after a transient failure. */
+    reset(signal: AbortSignal): Promise<State | null>;
+  };
 }
+
+/** The silence after which the node of a watch counts as hung: it sends a ping every five seconds. */
+const WATCH_SILENCE_MS_MAX = 7_000;
 
 type ReadAndWriteLimiters = Readonly<Record<"reads" | "writes", Limiter>>;
 
@@ -86,8 +107,6 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #watchRequesterOn: (fetch: Fetch, keepsAll: boolean) => Requester;
   readonly #requester: Requester;
   readonly #timeoutMs: number;
-  /** The size up to which a result is cheaper as a message than over HTTP. A WebSocket needs base64. */
-  readonly #smallResultBytesMax: number;
   readonly #limiters: ReadAndWriteLimiters & { readonly watches: Limiter };
   readonly #callers = new WeakMap<object, ReadAndWriteLimiters>();
   readonly #pools: WatchPools;
@@ -116,9 +135,6 @@ export class KvConnectClient implements AsyncDisposable {
     this.#endpoints = endpoints;
     this.#discovery = discovery;
     this.#timeoutMs = timeoutMs;
-    this.#smallResultBytesMax = "direct" in options
-      ? MESSAGE_RESULT_BYTES_MAX
-      : WEBSOCKET_REQUEST_BYTES_MAX;
     this.#watchRequesterOn = (fetch, keepsAll) =>
       new Requester({
         ...context,
@@ -161,12 +177,12 @@ export class KvConnectClient implements AsyncDisposable {
    * @param options `after` is the end of earlier writes, for which the read waits. Meanwhile its
    *   timeout restarts whenever a write succeeds, as theirs does.
    */
-  async read(
+  async read<Message extends RequestMessage>(
     database: string,
-    message: Uint8Array,
+    message: Message,
     { after, ...queueing }: QueueingOptions & { readonly after?: Promise<unknown> | undefined } =
       {},
-  ): Promise<Uint8Array> {
+  ): Promise<ResponseTo<Message>> {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
     let timeoutMs = this.#timeoutMs;
     if (after !== undefined) {
@@ -178,11 +194,13 @@ export class KvConnectClient implements AsyncDisposable {
     return await this.#limit("reads", { ...queueing, timeoutMs }, async (timeoutMs) => {
       const isSmall = message.length <= WEBSOCKET_REQUEST_BYTES_MAX &&
         this.timers.nowMs() - this.#largeReadMs >= HTTP_AFTER_LARGE_READ_MS;
-      const output = await this.#requester.read({ ...call, isSmall, check: isBytes }, {
+      const output = await this.#requester.read({ ...call, isSmall, check: isOutput }, {
         timeoutMs,
       });
-      if (output.length > this.#smallResultBytesMax) this.#largeReadMs = this.timers.nowMs();
-      return output;
+      if (isBytes(output) && output.length > WEBSOCKET_REQUEST_BYTES_MAX) {
+        this.#largeReadMs = this.timers.nowMs();
+      }
+      return output as ResponseTo<Message>;
     });
   }
 
@@ -196,67 +214,60 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   /**
-   * Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. A message that is still being encoded
-   * may be a promise, and keeps its place in the queue.
+   * Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`.
+   *
+   * @param options `touches` returns the keys on which the write must follow earlier ones. With
+   *   `whole`, `message` only keeps the write's place until that is complete.
    */
-  write(
+  write<Message extends RequestMessage>(
     database: string,
-    message: Uint8Array | Promise<Uint8Array>,
-    queueing: QueueingOptions = {},
-  ): Promise<Uint8Array> {
-    const callOf = (message: Uint8Array): Call<Uint8Array> => ({
+    message: Message,
+    options: QueueingOptions & Pick<Call<unknown>, "touches"> & {
+      whole?: Promise<Message> | undefined;
+    } = {},
+  ): Promise<ResponseTo<Message>> {
+    const callOf = (message: Message): Call<object> => ({
       op: "atomicWrite",
       fields: { database },
       message,
       prefer: "leader",
       isSmall: message.length <= WEBSOCKET_REQUEST_BYTES_MAX,
-      check: isBytes,
+      check: isOutput,
+      touches: options.touches,
     });
-    const call = message instanceof Promise ? message.then(callOf) : callOf(message);
+    const whole = options.whole?.then(callOf);
     // The caller gets this error when the write's turn comes.
-    if (call instanceof Promise) call.catch(() => {});
+    whole?.catch(() => {});
+    const call = whole === undefined ? callOf(message) : { ...callOf(message), whole };
     const send = (timeoutMs: number) => this.#requester.write(call, { timeoutMs });
-    return this.#limit("writes", queueing, send);
+    return this.#limit("writes", options, send) as Promise<ResponseTo<Message>>;
   }
 
   /**
    * Sends a `Watch`, and yields its `WatchOutput` messages; an empty one is a ping. Once it has begun,
-   * the watch continues through outages of any length. It ends with the signal or the client.
+   * the watch continues through outages of any length. It ends with a signal or the client.
    *
    * @param messageOf Called whenever the watch is opened, after the caller has had all earlier messages.
-   * @param options Without `keepsAll`, it may skip to the latest message if the caller is slow.
    */
-  async *watch(
+  watch<State = never>(
     database: string,
     messageOf: () => Uint8Array,
-    options: { readonly signal: AbortSignal; readonly keepsAll: boolean },
-  ): AsyncGenerator<Uint8Array, void, undefined> {
-    const callOf = (): Call<ReadableStream<Uint8Array>> => (
-      {
-        op: "watchKeys",
-        fields: { database },
-        message: messageOf(),
-        prefer: "any",
-        check: isStream,
-      }
-    );
-    const left = new AbortController();
-    const signals = [this.#closing.signal, options.signal, left.signal];
-    const scope = new RequestScope(this.timers, Infinity, signals);
-    if (scope.signal.aborted) return scope.dispose();
-    const http: WatchHttpState = {};
-    // Clean up on abort too, since a caller that stops reading never reaches the `finally` below.
-    onAbort(scope.signal, () => {
-      scope.dispose();
-      http.pool?.leave();
+    options: KvWatchOptions<State>,
+  ): AsyncGenerator<Uint8Array | State, void, undefined> {
+    const callOf = (): Call<object> => ({
+      op: "watchKeys",
+      fields: { database },
+      message: messageOf(),
+      prefer: "any",
+      check: (body) => isStream(body) || body instanceof SocketWatch,
     });
-    try {
-      yield* this.#follow(callOf, { http, scope, keepsAll: options.keepsAll });
-    } catch (error) {
-      if (!scope.signal.aborted) throw error;
-    } finally {
-      left.abort();
-    }
+    const { timers, random } = this;
+    const signals = [this.#closing.signal, ...options.signals];
+    return follow((scope) => this.#watchSource(callOf, scope, options), {
+      timers,
+      random,
+      signals,
+    });
   }
 
   /** Ends all requests and watches. A write that is in progress may still be applied. */
@@ -299,58 +310,63 @@ export class KvConnectClient implements AsyncDisposable {
     return new Limiter({ timers, slots: IN_FLIGHT_MAX, waitReason: () => this.obstacle, next });
   }
 
-  /**
-   * Yields the frames of a watch. Whenever its stream ends, it opens the watch again, possibly at
-   * another node.
-   */
-  async *#follow(
-    callOf: () => Call<ReadableStream<Uint8Array>>,
-    { http, scope, keepsAll }: {
-      readonly http: WatchHttpState;
-      readonly scope: RequestScope;
-      readonly keepsAll: boolean;
-    },
-  ): AsyncGenerator<Uint8Array, void, undefined> {
-    const { signal } = scope;
-    let endpoint = "";
-    const onServed = (url: string) => endpoint = url;
+  /** A watch opens like any read, with retries and hedging. Only its first opening has a timeout. */
+  #watchSource<State>(
+    callOf: () => Call<object>,
+    { signal }: RequestScope,
+    { keepsAll, restart }: KvWatchOptions<State>,
+  ): WatchSource<Uint8Array | State> {
+    let pool: WatchConnectionPool | undefined;
+    onAbort(signal, () => pool?.leave());
     const fetch: Fetch = (url, init) => {
       signal.throwIfAborted();
-      return (http.pool ??= this.#pools.enter()).fetch(url, init);
+      return (pool ??= this.#pools.enter()).fetch(url, init);
     };
-    const open = (limitMs: number) =>
-      this.#limiters.watches.run(
-        { timeoutMs: limitMs, signal },
-        (timeoutMs) =>
-          this.#watchRequesterOn(fetch, keepsAll).read({ ...callOf(), onServed }, {
-            signal,
-            timeoutMs,
-          }),
-      );
-    const reopen = () =>
-      open(Infinity).catch((error) => {
-        if (error instanceof KvError && error.retryable) return null;
-        throw error;
+    let hasBegun = false;
+    const isBehind = () => restart?.isBehind() === true;
+    const open = async (connection: WatchConnection) => {
+      let endpoint = "";
+      const onServed = (url: string) => endpoint = url;
+      const send = (timeoutMs: number) =>
+        this.#watchRequesterOn(fetch, keepsAll).read({ ...callOf(), onServed }, {
+          signal,
+          timeoutMs,
+        });
+      const limit = { timeoutMs: hasBegun ? Infinity : this.#timeoutMs, signal };
+      const body = await this.#limiters.watches.run(limit, send).catch((error) => {
+        const isTransient = hasBegun && error instanceof KvError && error.retryable;
+        throw isTransient ? new WatchBroken({ kind: "lost", message: error.message }) : error;
       });
-    let failures = 0;
-    let body: ReadableStream<Uint8Array> | null = await open(this.#timeoutMs);
-    for (;; body = await reopen()) {
-      if (body !== null) {
-        const stream = this.#discovery.streamScope(endpoint, signal);
-        const frames = framesOf(body, { signal: stream.signal, timers: this.timers });
-        const read = http.pool?.isShared
-          ? readAhead(frames, new UnreadMessages({ keepsAll }))
-          : frames;
-        for await (const frame of read) {
-          if (this.#endpoints.stores.isOfOtherStore(endpoint)) break;
-          this.#discovery.onStreaming(endpoint, { isAnnounced: false });
-          failures = 0;
-          yield frame;
-        }
-        stream.dispose();
-      }
-      await scope.sleep(backoffMs(++failures, this.random()));
-    }
+      hasBegun = true;
+      const stream = this.#discovery.streamScope(endpoint, connection.ending.signal).signal;
+      const frames = isStream(body)
+        ? httpFramesOf(body, stream)
+        : socketFramesOf(body as SocketWatch, stream);
+      const read = isStream(body) && pool?.isShared ? readAhead(frames, { keepsAll }) : frames;
+      return this.#framesWhileCurrent(read, { connection, endpoint, isBehind });
+    };
+    const reset = async () => {
+      const state = await restart!.reset(signal);
+      hasBegun ||= state !== null;
+      return state;
+    };
+    return { isBehind, reset, open };
+  }
+
+  async *#framesWhileCurrent(
+    frames: AsyncIterator<Uint8Array>,
+    { connection, endpoint, isBehind }: {
+      readonly connection: WatchConnection;
+      readonly endpoint: string;
+      readonly isBehind: () => boolean;
+    },
+  ): AsyncGenerator<Uint8Array, void, undefined> {
+    do {
+      const frame = await connection.next(frames, WATCH_SILENCE_MS_MAX);
+      if (frame === null || this.#endpoints.stores.isOfOtherStore(endpoint)) return;
+      this.#discovery.onStreaming(endpoint, { isAnnounced: false });
+      yield frame;
+    } while (!isBehind());
   }
 }
 
@@ -365,6 +381,11 @@ export function checkDatabaseName(name: string): void {
     `Cannot use database "${name}": A name has 1 to 64 letters, digits, "_", "." and "-", ` +
       `and begins with neither "." nor "-"`,
   );
+}
+
+/** Whether a response is one of KV Connect: bytes, or an object with its status. */
+function isOutput(body: unknown): body is object {
+  return isBytes(body) || typeof Object(body).status === "number";
 }
 
 function isMetadata(body: unknown): body is DatabaseMetadata {

@@ -1,104 +1,88 @@
-// Splits the response to a watch of KV Connect into its messages.
+// The messages of a watch of KV Connect, from a WebSocket or from the response to an HTTP request. On a
+// socket, a watch takes far less memory. docs/websocket.md describes its messages there.
 
+import type { Attempt, AttemptResult } from "../connection/attempt.ts";
+import type { SocketMessage } from "../connection/socket.ts";
+import { SocketWatch } from "../connection/socket_watch.ts";
+import { UnreadMessages } from "../connection/unread_messages.ts";
+import { chunksOf } from "../connection/watch_stream.ts";
 import { onAbort } from "../time/request_scope.ts";
-import type { Timers } from "../time/timers.ts";
 
-/** The silence after which a node counts as hung: it sends a ping every five seconds. */
-const SILENCE_MS_MAX = 7_000;
 /** The size of the length prefix before each message, in bytes. */
 const LENGTH_PREFIX_BYTES = 4;
+/** A watch that skips nothing ends when its reader is this far behind, and is later opened again. */
+const UNREAD_BYTES_MAX = 1_048_576;
+const PING = new Uint8Array();
 
-/** The signal that ends a watch's stream, and the timers that detect a silent node. */
-interface FrameOptions {
-  readonly signal: AbortSignal;
-  readonly timers: Timers;
+/** Whether a watch needs every message, or may skip to the latest if its reader is slow. */
+interface Skipping {
+  readonly keepsAll: boolean;
 }
 
-/** Returns a message after its length, as the response to a watch has it. */
-export function frameOf(message: Uint8Array): Uint8Array {
-  const frame = new Uint8Array(LENGTH_PREFIX_BYTES + message.length);
-  new DataView(frame.buffer).setUint32(0, message.length, true);
-  frame.set(message, LENGTH_PREFIX_BYTES);
-  return frame;
+/**
+ * Sends the attempt that opens a watch, over a WebSocket if the client has one. The body of a
+ * success is then a `SocketWatch`.
+ */
+export async function sendWatch(
+  attempt: Attempt,
+  { send, keepsAll }: Skipping & { readonly send: (attempt: Attempt) => Promise<AttemptResult> },
+): Promise<AttemptResult> {
+  const sizeOf = ({ message }: SocketMessage) => typeof message === "string" ? message.length : 0;
+  const sent: { watch?: SocketWatch } = {};
+  const result = await send({
+    ...attempt,
+    operation: { ...attempt.operation, isSmall: true },
+    onWatchSent(socket, id) {
+      const unread = new UnreadMessages({ keepsAll, sizeOf, sizeMax: UNREAD_BYTES_MAX });
+      sent.watch = new SocketWatch(unread).follow(socket, id);
+    },
+  });
+  if (sent.watch !== undefined && result.kind === "success") return { ...result, body: sent.watch };
+  sent.watch?.cancel();
+  return result;
 }
 
-/** Yields whole messages until the stream ends, breaks or stays silent, or the signal is aborted. */
-export async function* framesOf(
+/** Yields the messages of a watch on a socket until it ends, or the signal is aborted. */
+export async function* socketFramesOf(
+  watch: SocketWatch,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  if (signal.aborted) return watch.cancel();
+  onAbort(signal, () => watch.cancel());
+  for (let message; typeof (message = (await watch.unread.next())?.message) === "string";) {
+    yield Uint8Array.fromBase64(message);
+  }
+}
+
+/**
+ * Yields whole messages until the stream ends or breaks, or the signal is aborted. A part of a message
+ * counts as a ping, so that a large one on a slow link is not taken for silence.
+ */
+export async function* httpFramesOf(
   stream: ReadableStream<Uint8Array>,
-  options: FrameOptions,
+  signal: AbortSignal,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const length = new Uint8Array(LENGTH_PREFIX_BYTES);
   let target = length;
   let filled = 0;
-  for await (let chunk of readChunksUntilSilence(stream, options)) {
-    for (;;) {
-      const part = chunk.subarray(0, target.length - filled);
-      target.set(part, filled);
-      filled += part.length;
-      chunk = chunk.subarray(part.length);
-      if (filled < target.length) break;
-      filled = 0;
-      if (target === length) {
-        target = new Uint8Array(new DataView(length.buffer).getUint32(0, true));
-      } else {
-        yield target;
-        target = length;
-      }
-    }
-  }
-}
-
-async function* readChunksUntilSilence(
-  stream: ReadableStream<Uint8Array>,
-  { signal, timers }: FrameOptions,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  const reader = stream.getReader();
-  const stop = () => reader.cancel().catch(() => {});
-  const unlisten = onAbort(signal, stop);
   try {
-    while (!signal.aborted) {
-      const cancelTimer = timers.after(SILENCE_MS_MAX, stop);
-      const chunk = await reader.read().then(({ value }) => value, () => undefined);
-      cancelTimer();
-      if (chunk === undefined) return;
-      yield chunk;
+    for await (let chunk of chunksOf(stream, signal)) {
+      for (;;) {
+        const part = chunk.subarray(0, target.length - filled);
+        target.set(part, filled);
+        filled += part.length;
+        chunk = chunk.subarray(part.length);
+        if (filled < target.length) break;
+        filled = 0;
+        if (target !== length) yield target;
+        target = target === length
+          ? new Uint8Array(new DataView(length.buffer).getUint32(0, true))
+          : length;
+      }
+      if (target !== length) yield PING;
     }
-  } finally {
-    unlisten();
-    await stop();
-  }
-}
-
-/** A watch that skips nothing ends when its reader is this far behind, and is later opened again. */
-const UNREAD_BYTES_MAX = 1_048_576;
-
-/**
- * The messages of a watch that have arrived before its reader wants them. A watch of keys keeps only the
- * latest, since each except a ping has the whole state.
- */
-export class UnreadMessages<Message extends { readonly length: number }> {
-  readonly #keepsAll: boolean;
-  readonly #messages: Message[] = [];
-  #length = 0;
-
-  constructor({ keepsAll }: { readonly keepsAll: boolean }) {
-    this.#keepsAll = keepsAll;
-  }
-
-  /** Adds a message. Returns whether there is room for another. */
-  add(message: Message): boolean {
-    if (message.length === 0 && this.#messages.length > 0) return true;
-    if (!this.#keepsAll) this.take();
-    this.#messages.push(message);
-    this.#length += message.length;
-    return this.#length <= UNREAD_BYTES_MAX || this.#messages.length === 1;
-  }
-
-  /** Removes and returns the oldest message. */
-  take(): Message | undefined {
-    const message = this.#messages.shift();
-    this.#length -= message?.length ?? 0;
-    return message;
+  } catch {
+    // The connection has broken, and the watch opens another.
   }
 }
 
@@ -108,23 +92,13 @@ export class UnreadMessages<Message extends { readonly length: number }> {
  */
 export async function* readAhead(
   frames: AsyncIterable<Uint8Array>,
-  unread: UnreadMessages<Uint8Array>,
+  { keepsAll }: Skipping,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  let hasEnded = false;
-  let wake = () => {};
-  const reading = (async () => {
-    for await (const frame of frames) {
-      if (!unread.add(frame)) return;
-      wake();
-    }
+  const sizeOf = ({ length }: Uint8Array) => length;
+  const unread = new UnreadMessages({ keepsAll, sizeOf, sizeMax: UNREAD_BYTES_MAX });
+  void (async () => {
+    for await (const frame of frames) if (!unread.add(frame)) return;
+    unread.end();
   })();
-  void reading.catch(() => {}).then(() => {
-    hasEnded = true;
-    wake();
-  });
-  for (let frame; (frame = unread.take()) !== undefined || !hasEnded;) {
-    if (frame !== undefined) yield frame;
-    else await new Promise<void>((resolve) => wake = resolve);
-  }
-  await reading;
+  for (let frame; (frame = await unread.next()) !== null;) yield frame;
 }

@@ -57,7 +57,7 @@ export class Discovery {
   readonly #probes: Probes;
   readonly #storeMonitor: StoreMonitor;
   /** The callbacks of writes that wait until every configured endpoint has responded or failed. */
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiting = new Set<() => void>();
   #waitUntilMs: number | null = null;
   #startedMs: number | null = null;
   /**
@@ -209,23 +209,26 @@ export class Discovery {
     }
     if (endpoints.unasked.length > 0) return;
     this.#waitUntilMs = null;
-    for (const go of this.#waiting.splice(0)) go();
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
+    for (const go of waiting) go();
   }
 
   /**
-   * Waits briefly until the configured endpoints have reported their cluster ids, so that a write
-   * is not sent while they might belong to different clusters.
+   * Asks the configured endpoints for their cluster ids, so that a write is not sent while they might
+   * belong to different clusters. Calls back when all have responded or failed.
+   *
+   * @returns The time until which a write should wait for that; -Infinity if it need not.
    */
-  async awaitClusterIds(scope: RequestScope): Promise<void> {
-    const { timers, endpoints } = this.#context;
-    if (endpoints.unasked.length === 0) return;
-    for (const endpoint of endpoints.unasked) void this.ping(endpoint);
-    this.#waitUntilMs ??= timers.nowMs() + CLUSTER_ID_WAIT_MS_MAX;
-    const allReported = new Promise<void>((resolve) => this.#waiting.push(resolve));
-    await scope.waitFor(
-      allReported,
-      Math.min(this.#waitUntilMs - timers.nowMs(), scope.remainingMs / 3),
-    );
+  askForClusterIds(onReported: () => void): number {
+    const { timers, endpoints: { unasked } } = this.#context;
+    if (unasked.length === 0) return -Infinity;
+    if (this.#waitUntilMs === null) {
+      this.#waitUntilMs = timers.nowMs() + CLUSTER_ID_WAIT_MS_MAX;
+      for (const endpoint of unasked) void this.#probes.ask(endpoint, "ping");
+    }
+    this.#waiting.add(onReported);
+    return this.#waitUntilMs;
   }
 
   /**

@@ -9,7 +9,7 @@ import type { Timers } from "../time/timers.ts";
  * How long the leader must be silent before the other nodes are pinged. With the default timing,
  * they need about as long to elect a new leader.
  */
-const SILENCE_BEFORE_PINGS_MS = 550;
+export const SILENCE_BEFORE_PINGS_MS = 550;
 /** The factor by which the leader's silence must grow before the other nodes are pinged again. */
 const PING_BACKOFF_FACTOR = 1.25;
 
@@ -49,18 +49,28 @@ export class LeaderMonitor {
     this.#context = context;
   }
 
-  /** Starts to monitor an attempt that may be hedged, if it goes to the current leader. */
-  onSent(attempt: MonitoredAttempt): void {
+  /**
+   * Starts to monitor an attempt that may be hedged, if it goes to the current leader.
+   *
+   * @param heardMs The time since which the attempt's node has been silent.
+   */
+  onSent(attempt: MonitoredAttempt, heardMs: number): void {
     const { endpoint } = attempt;
-    const { timers, endpoints: { leaderId, leaderUrl } } = this.#context;
+    const { leaderId, leaderUrl } = this.#context.endpoints;
     if (leaderId === null || endpoint !== leaderUrl) return;
     let waiting = this.#waiting.get(endpoint);
     if (waiting === undefined) {
-      waiting = { endpoint, leaderId, attempts: new Set(), heardMs: timers.nowMs() };
+      waiting = { endpoint, leaderId, attempts: new Set(), heardMs };
       this.#waiting.set(endpoint, waiting);
       this.#check(waiting);
     }
     waiting.attempts.add(attempt);
+  }
+
+  /** Records a response to an attempt, which need not be a monitored one. */
+  onResponse(endpoint: string, nowMs: number): void {
+    const waiting = this.#waiting.get(endpoint);
+    if (waiting !== undefined) waiting.heardMs = nowMs;
   }
 
   /** Records that an attempt has ended, or no longer needs to learn of a new leader. */

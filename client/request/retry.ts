@@ -91,8 +91,14 @@ export function hasTimeFor(
   return startMs + neededMs < timeoutMs;
 }
 
-/** Returns the time after which an attempt is overdue, if its request has `remainingMs` left. */
-export function hedgeDelayMsOf(remainingMs: number): number {
+/**
+ * Returns the time after which an attempt is overdue, if its request has `remainingMs` left. A renewal
+ * is of no use after its lease's time to live.
+ */
+export function hedgeDelayMsOf(remainingMs: number, renewsTtlMs = Infinity): number {
+  if (renewsTtlMs < remainingMs) {
+    return Math.min(hedgeDelayMsOf(remainingMs), hedgeDelayMsOf(renewsTtlMs));
+  }
   if (remainingMs === Infinity) return NO_TIMEOUT_HEDGE_DELAY_MS;
   return Math.min(
     Math.max(HEDGE_DELAY_MS_MIN, remainingMs * HEDGE_DELAY_SHARE_OF_TIME_LEFT),

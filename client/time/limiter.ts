@@ -1,6 +1,7 @@
 // Runs a limited number of calls at a time, in the order of their arrival.
 
 import { appendCause, KvError } from "../kv_error.ts";
+import { LinkedList } from "../linked_list.ts";
 import { onAbort } from "./request_scope.ts";
 import type { Timers } from "./timers.ts";
 
@@ -25,13 +26,6 @@ interface WaitOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-interface Waiter {
-  /** Gives the waiting call a slot. */
-  readonly admit: () => void;
-  previous: Waiter | undefined;
-  next?: Waiter | undefined;
-}
-
 /**
  * A semaphore with timeouts. A call's timeout counts from its arrival, and restarts whenever a call
  * before it succeeds. A burst of any size therefore succeeds, and in an outage all calls fail in
@@ -43,8 +37,8 @@ export class Limiter {
   /** The number of calls that have a slot, but begin their work only in a later microtask. */
   #starting = 0;
   #successMs = -Infinity;
-  #first: Waiter | undefined;
-  #last: Waiter | undefined;
+  /** For each waiting call, the function that gives it a slot. */
+  readonly #waiting = new LinkedList<() => void>();
 
   constructor(options: LimiterOptions) {
     this.#options = options;
@@ -117,7 +111,7 @@ export class Limiter {
     const leftMs = () => next.leftMs(arrivalMs, timeoutMs);
     return new Promise((resolve, reject) => {
       const end = (settle: () => void) => {
-        this.#unlink(waiter);
+        this.#waiting.delete(place);
         cancel();
         unlisten?.();
         settle();
@@ -127,24 +121,15 @@ export class Limiter {
         else end(() => reject(this.timeoutError(timeoutMs)));
       };
       const admit = () => end(() => resolve(this.#start(Math.ceil(leftMs()))));
-      const waiter: Waiter = { admit, previous: this.#last };
+      const place = this.#waiting.add(admit);
       const unlisten = signal && onAbort(signal, () => end(() => reject(signal.reason)));
       let cancel = timers.after(timeoutMs, check);
-      if (this.#first === undefined) this.#first = waiter;
-      else this.#last!.next = waiter;
-      this.#last = waiter;
     });
   }
 
   #passOn(): void {
-    if (this.#first === undefined) this.#running--;
-    else this.#first.admit();
-  }
-
-  #unlink({ previous, next }: Waiter): void {
-    if (previous === undefined) this.#first = next;
-    else previous.next = next;
-    if (next === undefined) this.#last = previous;
-    else next.previous = previous;
+    const { first } = this.#waiting;
+    if (first === undefined) this.#running--;
+    else first.item();
   }
 }

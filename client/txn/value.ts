@@ -34,9 +34,14 @@ type ValueFields =
  *
  * @param before The stored value from which the new one was made: unchanged bytes stay bytes, and
  *   unchanged numbers keep the digits that a double cannot hold.
+ * @param options With `isSentNow` an object becomes its text, which the request would need again.
  * @throws {TypeError} if JSON cannot express it
  */
-export function valueFields(value: unknown, before?: RawValue): ValueFields {
+export function valueFields(
+  value: unknown,
+  before?: RawValue,
+  { isSentNow = false } = {},
+): ValueFields {
   if (isBytes(value)) return { value: value.toBase64(), encoding: "base64" };
   if (value instanceof RawValue) return valueFieldsOfRawValue(value);
   const seen = before === undefined ? undefined : JSON.parse(before.json);
@@ -48,7 +53,8 @@ export function valueFields(value: unknown, before?: RawValue): ValueFields {
   if (before !== undefined && text === stringifyLosslessly(seen, numbers).text) {
     return valueFieldsOfRawValue(before);
   }
-  return { value: isPlain ? value : new RawValue(text) } as ValueFields;
+  const isText = !isPlain || (isSentNow && typeof value === "object");
+  return { value: isText ? new RawValue(text) : value } as ValueFields;
 }
 
 /**

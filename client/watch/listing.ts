@@ -28,7 +28,8 @@ export async function* iterateRangeEntries<T>(
     const { items, cursor } = most === Infinity
       ? await growingPage({ ...page, ...position })
       : await listPage({ ...page, ...position, limit: most });
-    yield* items as readonly StoredEntry<T>[];
+    // `yield*` would take twice as long for an array.
+    for (const item of items) yield item as StoredEntry<T>;
     if (cursor === null) return;
     left -= items.length;
     position = { cursor };

@@ -20,17 +20,36 @@ export const KEY_BYTES_MAX = 2_048;
 /** The fields of an operation; undefined ones are not sent. */
 export type OperationFields = Readonly<Record<string, unknown>>;
 
+/** A request of KV Connect that is encoded only if it leaves the thread. */
+export interface UnencodedMessage {
+  readonly fields: object;
+  /** Its approximate size in bytes. */
+  readonly length: number;
+  /** Encodes it, with or without the values in JSON that only RaftKV's newer nodes take. */
+  encode(takesJson: boolean): Uint8Array;
+}
+
+/** Returns the bytes of a request of KV Connect. */
+export function encodeMessage(
+  message: Uint8Array | UnencodedMessage,
+  takesJson = true,
+): Uint8Array {
+  return "encode" in message ? message.encode(takesJson) : message;
+}
+
 /** An operation to send to a node. */
 export interface OperationRequest {
   /** The name of the operation. */
   readonly op: OperationName;
   readonly fields: OperationFields;
-  /** The encoded request of an operation of KV Connect. */
-  readonly message?: Uint8Array;
+  /** The request of an operation of KV Connect. */
+  readonly message?: Uint8Array | UnencodedMessage;
   /**
    * Whether the KV Connect request is small enough for a WebSocket, and its response probably is too.
    */
   readonly isSmall?: boolean;
+  /** The time to live of a lease in milliseconds, if the operation is part of its renewal. */
+  readonly renewsTtlMs?: number;
 }
 
 /** Whether an operation may be sent as a WebSocket message, instead of over HTTP. */
@@ -38,15 +57,12 @@ export function maySendOverWebSocket({ op, isSmall }: OperationRequest): boolean
   return isSmall ?? isSocketOperation(op);
 }
 
-/** Returns the fields of the WebSocket message that carries an operation. */
-export function messageFieldsOf(
-  { op, fields, message }: OperationRequest,
-  timeoutMs: number | undefined,
-): OperationFields {
-  const all: Record<string, unknown> = { op, ...fields };
-  if (timeoutMs !== undefined) all.timeout = timeoutMs;
-  if (message !== undefined) all.message = message.toBase64();
-  return all;
+/** A write's use of a key, or of all keys that begin with it. */
+export interface Touch {
+  readonly key: string;
+  readonly isPrefix?: boolean;
+  /** Uses of the same kind commute, such as two sums or two checks. One without a kind never does. */
+  readonly kind?: string | undefined;
 }
 
 /** Which node a request should go to: the leader, or any node, as for stale reads. */
@@ -58,8 +74,10 @@ export interface Call<T> extends OperationRequest {
   readonly prefer: NodePreference;
   /** The kind of a request without a sequence number; a read if not given. */
   readonly kind?: "idempotent_write" | "admin";
-  /** The time to live of a lease in milliseconds, if the call is part of its renewal. */
-  readonly renewsTtlMs?: number;
+  /** Set if a write only keeps the place of this one, which is not complete yet. */
+  readonly whole?: Promise<OperationRequest> | undefined;
+  /** Returns the keys of a write of KV Connect whose order it keeps. */
+  readonly touches?: (() => readonly Touch[]) | undefined;
   /** Called with the successful response, and the endpoint that it came from. */
   readonly onServed?: (endpoint: string, response: unknown) => void;
 }
@@ -135,7 +153,8 @@ export function httpRequestOf(
   };
   if (spec.body === undefined && message === undefined) return head;
   headers["content-type"] = spec.body === undefined ? "application/x-protobuf" : "application/json";
-  return { ...head, body: message as BodyInit | undefined ?? stringifyWithRawValues(inBody) };
+  const body = message ? encodeMessage(message) as BodyInit : stringifyWithRawValues(inBody);
+  return { ...head, body };
 }
 
 const fieldLocationsCache: Partial<Record<OperationName, ReadonlyMap<string, FieldLocation>>> = {};

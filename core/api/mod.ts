@@ -110,3 +110,4 @@ export {
 } from "./backups.ts";
 export { ADD_SECRET_STEPS } from "./secret_advice.ts";
 export { causesLockout, LOCKOUT_WARNING, type TokensAndRoles } from "./lockout.ts";
+export type { DirectRequest, DirectResponse, SendDirect } from "./direct_calls.ts";

@@ -1,7 +1,11 @@
 // The enumerations and limits of KV Connect.
 
-/** The encodings of values: V8's serialization, an unsigned little-endian 64-bit integer, or bytes. */
-export const ENCODING = { v8: 1, u64: 2, bytes: 3 } as const;
+/**
+ * The encodings of values: V8's serialization, an unsigned little-endian 64-bit integer, or bytes.
+ * RaftKV adds two in UTF-8, which are the forms that it stores: the JSON of an object or array without
+ * white space, and a well-formed string.
+ */
+export const ENCODING = { v8: 1, u64: 2, bytes: 3, json: 100, text: 101 } as const;
 
 /** The kinds of mutations. `deletePrefix` deletes the keys that a list by this prefix returns. */
 export const MUTATION_TYPE = {

@@ -73,6 +73,8 @@ export interface SnapshotRead {
   readonly asOf?: string;
   /** RaftKV extension: whether the response is to have `asOf` and `dateMs`. */
   readonly withTime?: boolean;
+  /** RaftKV extension: whether values may have the encodings `json` and `text`. */
+  readonly takesJson?: boolean;
 }
 
 /** The protobuf codec of {@linkcode SnapshotRead}. */
@@ -80,6 +82,7 @@ export const SNAPSHOT_READ: MessageCodec<SnapshotRead> = createMessageCodec<Snap
   ranges: [1, READ_RANGE_CODEC, REQUEST_MAX.ranges],
   asOf: [100, "binary"],
   withTime: [101, "bool"],
+  takesJson: [102, "bool"],
 });
 
 /** The result of reading one range. */
@@ -234,6 +237,8 @@ export interface Watch {
   readonly prefix?: string;
   /** RaftKV extension: the versionstamp after which the watch of a prefix begins. */
   readonly after?: string;
+  /** RaftKV extension: whether values may have the encodings `json` and `text`. */
+  readonly takesJson?: boolean;
 }
 
 /** The protobuf codec of {@linkcode Watch}. */
@@ -241,6 +246,7 @@ export const WATCH: MessageCodec<Watch> = createMessageCodec<Watch>({
   keys: [1, WATCH_KEY_CODEC, REQUEST_MAX.watchedKeys],
   prefix: [100, "binary"],
   after: [101, "binary"],
+  takesJson: [102, "bool"],
 });
 
 /** The state of a watched key. */

@@ -45,8 +45,14 @@ export function encodePart(part: KeyPart): string | null {
 
 /** Decodes a Deno KV key into its parts. Returns null if the bytes are not a valid tuple. */
 export function decodeTuple(tuple: string): KeyPart[] | null {
-  const parts = splitTuple(tuple)?.map(decodePart);
-  return parts?.every((part) => part !== null) ? parts : null;
+  const parts: KeyPart[] = [];
+  for (let at = 0, end; at < tuple.length; at = end) {
+    end = endOfPart(tuple, at);
+    const part = end <= tuple.length ? decodePart(tuple.slice(at, end)) : null;
+    if (part === null) return null;
+    parts.push(part);
+  }
+  return parts;
 }
 
 /**
@@ -91,7 +97,8 @@ export function delimitedPart(tag: number, content: string): string {
  * as a binary string.
  */
 export function contentOf(part: string): string {
-  return part.slice(1, -1).replaceAll("\0\xff", "\0");
+  const content = part.slice(1, -1);
+  return content.includes("\0") ? content.replaceAll("\0\xff", "\0") : content;
 }
 
 /** Returns the position after the part that begins at `at`; NaN if none does. */

@@ -2,7 +2,7 @@
 // failure is not retryable, and names the cause.
 
 import { errorMessageOf } from "@raftkv/core";
-import type { FailureBody, Outcome } from "@raftkv/core/api";
+import type { DirectResponse, Outcome } from "@raftkv/core/api";
 
 /** Says that a node has failed with an error, or was closed if that is null. */
 export function describeNodeEnd(error: unknown): string {
@@ -10,7 +10,12 @@ export function describeNodeEnd(error: unknown): string {
 }
 
 /** Returns the response to a call of a node that has ended. */
+export function nodeEndedFailure(message: string, outcome: Outcome): DirectResponse {
+  const error = { code: "stopping", message, retryable: false, outcome } as const;
+  return { error, from: { nodeId: null, leaderId: null } };
+}
+
+/** Returns that response over HTTP. */
 export function nodeEndedResponse(message: string, outcome: Outcome): Response {
-  const body: FailureBody = { error: { code: "stopping", message, retryable: false, outcome } };
-  return Response.json(body, { status: 503 });
+  return Response.json({ error: nodeEndedFailure(message, outcome).error }, { status: 503 });
 }

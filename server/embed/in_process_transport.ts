@@ -1,121 +1,77 @@
 // Carries the requests of a program to its own node, without a connection.
 
-import type { Fetch, Timers } from "@raftkv/client";
-import {
-  type DirectChannel,
-  directChannel,
-  type DirectResponse,
-  isDirectFailure,
-  systemTimers,
-  type WriteOrderingHook,
-} from "@raftkv/client/direct";
-import { type FailureBody, FAILURES } from "@raftkv/core/api";
-import { SAME_TURN_RESPONSE_LENGTH_MAX, type StoreNode } from "@raftkv/server";
+import type { Fetch } from "@raftkv/client";
+import { type DirectChannel, directChannel } from "@raftkv/client/direct";
+import { type FailureBody, FAILURES, type SendDirect } from "@raftkv/core/api";
+import type { StoreNode } from "@raftkv/server";
 import { activeTraceHeaders } from "@raftkv/server/trace";
-import { deferredTimers } from "./deferred_timers.ts";
-import { describeNodeEnd, nodeEndedResponse } from "./ended_node.ts";
+import { describeNodeEnd, nodeEndedFailure, nodeEndedResponse } from "./ended_node.ts";
 import type { FlagRewriter } from "./wording.ts";
-import { WriteOrder } from "./write_order.ts";
 
-/** The client options that connect a client to the node in the same process, without a socket. */
+/**
+ * The client options that connect a client to the node in the same process, without a socket. Only
+ * watches, backups and the like use `fetch`.
+ */
 export interface InProcessClientOptions {
   readonly direct: DirectChannel;
-  readonly inOrder: WriteOrderingHook;
-  readonly alarms: Timers;
   readonly fetch: Fetch;
   readonly fetchOnce: Fetch;
 }
 
 /**
- * Returns the options that connect one client handle to its embedded node. Requests use direct
- * calls; one that the node declines there is sent to its Hono app instead.
+ * A node as its own program calls it. Errors name the program's options. The client has no other node
+ * to try, so once this node has ended, it gets a non-retryable failure that names the cause.
  */
-export function inProcessClientOptions(
-  node: StoreNode,
-  wording: FlagRewriter,
-  timers: Timers = systemTimers,
-): InProcessClientOptions {
-  const alarms = deferredTimers(timers);
-  const order = new WriteOrder(node.api.whenProposed!, alarms);
-  const fetch = fetchHoldingWriteQueuePlace(order, inProcessFetch(node, wording));
-  const direct = directChannel(async (request) => {
-    const { idempotencyKey } = request.fields;
-    const call = node.api.sendDirect!(request, { isOrdered: order.isFirst(idempotencyKey) });
-    order.holdDuring(idempotencyKey, call);
-    return rewordDirectResponse(await call, wording);
-  });
-  return { direct, inOrder: order.inOrder, alarms, fetch, fetchOnce: fetch };
-}
+export class OwnNode {
+  readonly #node: StoreNode;
+  readonly #wording: FlagRewriter;
+  #end: string | null = null;
 
-/** Rewords the error in a direct response, so that it names the program's options. */
-export function rewordDirectResponse(
-  response: DirectResponse | null,
-  wording: FlagRewriter,
-): DirectResponse | null {
-  if (response === null) return null;
-  const { content, from } = response;
-  if (!isDirectFailure(content) || !mayErrorMentionCliFlag(FAILURES[content.code].status)) {
-    return response;
+  constructor(node: StoreNode, wording: FlagRewriter) {
+    this.#node = node;
+    this.#wording = wording;
+    node.finished.then(() => null, (error) => error).then((error) =>
+      this.#end = describeNodeEnd(error)
+    );
   }
-  return { content: { ...content, message: wording.ofText(content.message) }, from };
-}
 
-/**
- * Wraps `fetch` so that a write keeps its place in `order` for as long as the node works on it,
- * even though the returned promise rejects as soon as the caller aborts.
- */
-function fetchHoldingWriteQueuePlace(order: WriteOrder, fetch: Fetch): Fetch {
-  return (url, init) => {
-    const idempotencyKey = (init.headers as Record<string, string>)["idempotency-key"];
-    const { signal } = init;
-    if (idempotencyKey === undefined || !signal) return fetch(url, init);
-    return new Promise((resolve, reject) => {
-      signal.throwIfAborted();
-      signal.addEventListener("abort", () => reject(signal.reason));
-      const call = fetch(url, init);
-      order.holdDuring(idempotencyKey, call);
-      call.then(resolve, reject);
-    });
-  };
-}
+  /** Returns the options that connect one client handle to the node. */
+  clientOptions(): InProcessClientOptions {
+    return { direct: directChannel(this.openSession()), fetch: this.fetch, fetchOnce: this.fetch };
+  }
 
-/**
- * Returns a `fetch` that calls the embedded node directly. The client has no other node to try, so
- * once this node has ended, it gets a non-retryable failure that names the cause.
- */
-export function inProcessFetch(node: StoreNode, wording: FlagRewriter): Fetch {
-  let end: string | null = null;
-  node.finished.then(() => end = describeNodeEnd(null), (error) => end = describeNodeEnd(error));
-  return async (url, init) => {
-    if (end !== null) return nodeEndedResponse(end, "not_applied");
+  /** Opens a session, whose writes keep their order. */
+  openSession(options: { readonly mustReadsWait?: () => boolean } = {}): SendDirect {
+    const send = this.#node.api.openSession!(options);
+    return (request, respond) => {
+      if (this.#end !== null) return respond(nodeEndedFailure(this.#end, "not_applied"));
+      send(request, (response) => {
+        const { error, from } = response;
+        const mayNameFlag = error && mayErrorMentionCliFlag(FAILURES[error.code].status);
+        respond(mayNameFlag ? { error: this.#reword(error), from } : response);
+      });
+    };
+  }
+
+  /** Passes a request to the node's Hono app. */
+  readonly fetch: Fetch = async (url, init) => {
+    if (this.#end !== null) return nodeEndedResponse(this.#end, "not_applied");
     const request = new Request(url, init);
     for (const [name, value] of Object.entries(activeTraceHeaders())) {
       request.headers.set(name, value);
     }
-    const response = await node.fetch(request);
-    if (mayErrorMentionCliFlag(response.status)) {
-      return await rewordErrorResponse(response, wording);
-    }
-    return request.url.includes("/snapshot_read")
-      ? withYieldAfterLongBody(response, node)
-      : response;
+    const response = await this.#node.fetch(request);
+    const { status, headers } = response;
+    const isJson = headers.get("content-type")?.startsWith("application/json");
+    if (!isJson || !mayErrorMentionCliFlag(status)) return response;
+    const body: Partial<FailureBody> = await response.clone().json();
+    if (body.error === undefined) return response;
+    return Response.json({ ...body, error: this.#reword(body.error) }, { status, headers });
   };
-}
 
-/**
- * Delays the end of a long response body until the scheduler's slice is over, as direct calls do
- * (see `SAME_TURN_RESPONSE_LENGTH_MAX`). Only large reads of Deno KV take this path.
- */
-function withYieldAfterLongBody(response: Response, { api }: StoreNode): Response {
-  let sizeBytes = 0;
-  const delay = new TransformStream<Uint8Array, Uint8Array>({
-    transform(chunk, controller) {
-      sizeBytes += chunk.length;
-      controller.enqueue(chunk);
-    },
-    flush: () => sizeBytes > SAME_TURN_RESPONSE_LENGTH_MAX ? api.yieldToSockets!() : undefined,
-  });
-  return new Response(response.body?.pipeThrough(delay), response);
+  #reword(error: FailureBody["error"]): FailureBody["error"] {
+    return { ...error, message: this.#wording.ofText(error.message) };
+  }
 }
 
 /**
@@ -124,13 +80,4 @@ function withYieldAfterLongBody(response: Response, { api }: StoreNode): Respons
  */
 function mayErrorMentionCliFlag(status: number): boolean {
   return status >= 400 && status !== 404 && status !== 412;
-}
-
-async function rewordErrorResponse(response: Response, wording: FlagRewriter): Promise<Response> {
-  const { status, headers } = response;
-  if (!headers.get("content-type")?.startsWith("application/json")) return response;
-  const body: Partial<FailureBody> = await response.clone().json();
-  if (body.error === undefined) return response;
-  const error = { ...body.error, message: wording.ofText(body.error.message) };
-  return Response.json({ ...body, error }, { status, headers });
 }

@@ -21,7 +21,7 @@ import type { DefinedStateMachine } from "./define_state_machine.ts";
 import { describingEvents } from "./described_events.ts";
 import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
 import type { OpenOptions } from "./options.ts";
-import { inProcessClientOptions } from "./in_process_transport.ts";
+import { OwnNode } from "./in_process_transport.ts";
 import { type EmbeddedNodeSetup, nodeSetupFromOptions } from "./read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "./directory_in_use.ts";
 import { acquireSharedNode, type OnEvent } from "./shared_nodes.ts";
@@ -156,7 +156,7 @@ async function openClientOnEmbeddedNode<Store extends object>(
       endpoints: [node.url],
       discover: false,
       token,
-      ...inProcessClientOptions(node, wording),
+      ...new OwnNode(node, wording).clientOptions(),
       onClose: release,
       ...onError === undefined ? {} : { onError },
       ...timeoutMs === undefined ? {} : { timeoutMs },

@@ -14,7 +14,8 @@
 //      an embedded call        EventLoopYielder         a poll, if its program has kept the
 //                                                       thread for long
 //      a request in memory     ByteBudget               earlier requests to end
-//   3. a write                 WriteQueue               earlier writes of its class to be applied
+//   3. a write                 its session's WriteTurns the write before it to be queued
+//                              WriteQueue               earlier writes of its class to be applied
 //      a read                  ThreadTimePacer          its slice of the thread
 //   4. a response to a read    ResponseMemoryAllocator  a window, if very many responses are
 //                                                       being sent

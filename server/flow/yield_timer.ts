@@ -43,27 +43,11 @@ export class EventLoopYielder {
   }
 
   /**
-   * Records that a call has ended. That takes effect only after the pending microtasks, so that a
+   * Records that calls have ended. That takes effect only after the pending microtasks, so that a
    * program that makes its next call at once still counts as busy.
    */
-  onEnd(): void {
-    this.#loop.afterMicrotasks(() => this.#calls--);
-  }
-
-  /**
-   * Resolves in a new turn of the event loop, so that what the program does next is not counted as
-   * part of a scheduler slice.
-   */
-  nextTurn(): Promise<void> {
-    return new Promise((resolve) => this.#loop.afterTurn(resolve));
-  }
-
-  /**
-   * Starts a break now, for a call that does not use `onBegin`. Resolves outside any scheduler
-   * slice.
-   */
-  take(): Promise<void> {
-    return this.#break ??= this.#pause(this.#loop.nowMs());
+  onEnd(count = 1): void {
+    this.#loop.afterMicrotasks(() => this.#calls -= count);
   }
 
   /**
@@ -72,7 +56,7 @@ export class EventLoopYielder {
    */
   async #pause(startMs: number): Promise<void> {
     for (let turns = 0; turns < LOOP_TURNS_PER_SOCKET_POLL; turns++) {
-      await this.nextTurn();
+      await new Promise<void>((resolve) => this.#loop.afterTurn(resolve));
       if (this.#loop.nowMs() >= startMs + EMBEDDED_BUSY_MS_MAX) break;
     }
     this.#break = null;

@@ -2,7 +2,12 @@
 
 import { Hono } from "hono";
 import { ApiError, OPERATIONS } from "@raftkv/core/api";
-import { ATOMIC_WRITE_OUTPUT, lateFailureOf, WATCH } from "@raftkv/core/kv-connect";
+import {
+  ATOMIC_WRITE_OUTPUT,
+  lateFailureOf,
+  SNAPSHOT_READ_OUTPUT,
+  WATCH,
+} from "@raftkv/core/kv-connect";
 import type * as z from "zod";
 import { apiErrorOf } from "../service/calls/error_response.ts";
 import { failureResponse } from "../listener/message.ts";
@@ -151,7 +156,9 @@ async function serveSnapshotRead(c: ApiContext, call: DatabaseCall): Promise<Res
     call.node.service.host,
   );
   const read = await snapshotRead(call, wanted);
-  if (read instanceof Uint8Array) return replyBytes(c, read, PROTOBUF_REPLY_OPTIONS);
+  if (!("view" in read)) {
+    return replyBytes(c, SNAPSHOT_READ_OUTPUT.encode(read), PROTOBUF_REPLY_OPTIONS);
+  }
   const window = call.node.service.budget.responses.maybeAcquire(
     memoryRequestForWholeBody(c, read.sizeBytes),
   );

@@ -37,6 +37,28 @@ export function keyResponseBytesForJsonValue(record: KvRecord, revision: number)
   ];
 }
 
+/**
+ * Returns a key (`KeyValueJson`) as an object for the node's own process. Its `value` is still JSON,
+ * which the client keeps for its digits.
+ */
+export function entryObjectOf(
+  record: KvRecord,
+  { keysOnly = false } = {},
+): Record<string, unknown> {
+  const { value, encoding, lease } = record;
+  const entry: Record<string, unknown> = { key: keyText(record.key) };
+  if (!keysOnly) {
+    const text = encoding === "bytes" ? value.toBase64() : decodeUtf8OrThrow(value);
+    entry.value = encoding === "json" ? text : JSON.stringify(text);
+    if (encoding === "bytes") entry.encoding = "base64";
+  }
+  entry.createRevision = record.createRevision;
+  entry.modRevision = record.modRevision;
+  entry.version = record.version;
+  if (lease !== undefined) entry.lease = `${lease}`;
+  return entry;
+}
+
 /** What the JSON of a page of a range needs besides the records. */
 interface ListPageMetadata {
   readonly cursor: string | null;

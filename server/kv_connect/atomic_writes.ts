@@ -21,7 +21,7 @@ import {
 } from "@raftkv/core/kv";
 import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
 import { Semaphore } from "../flow/mod.ts";
-import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
+import { authorizeAndRunCall } from "../service/calls/service_call.ts";
 import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import { type DatabaseCall, type DatabaseServingNode, readLinearizably } from "./call.ts";
 import { versionstampOf } from "./entries.ts";
@@ -29,7 +29,7 @@ import { SessionPool } from "./session_pool.ts";
 import { sleep } from "../host/clock.ts";
 
 /** Who sends a command, over which connection, and with what timeout. */
-type WriteCallContext = Pick<DatabaseCall, "caller" | "connection" | "timeoutMs">;
+type WriteCallContext = Pick<DatabaseCall, "caller" | "connection" | "onQueued" | "timeoutMs">;
 
 /** Serves the atomic writes of Deno KV that reach one node. */
 export class AtomicWrites {
@@ -132,11 +132,11 @@ export class AtomicWrites {
 
   /** Proposes a small write at once. A large one queues behind other large ones. */
   async #proposeOrQueue(call: DatabaseCall, command: AtomicWriteCommand): Promise<TxnResponse> {
-    const { caller, connection, timeoutMs } = call;
+    const { caller, connection, onQueued, timeoutMs } = call;
     const propose = (timeoutMs: number) =>
       command.once === undefined
-        ? this.#proposeInSession({ caller, connection, timeoutMs }, command)
-        : this.#propose<TxnResponse>(command, { caller, connection, timeoutMs });
+        ? this.#proposeInSession({ caller, connection, onQueued, timeoutMs }, command)
+        : this.#propose<TxnResponse>(command, { caller, connection, onQueued, timeoutMs });
     const sizeBytes = atomicWriteBytes(command);
     if (sizeBytes <= SMALL_WRITE_BYTES_MAX) return await propose(timeoutMs);
     const { clock, scheduler } = this.#node.service.host;
@@ -150,7 +150,7 @@ export class AtomicWrites {
       throw new ApiError("overloaded");
     }
     try {
-      await scheduler.pause();
+      if (sizeBytes > ENCODED_AT_ONCE_BYTES_MAX) await scheduler.pause();
       return await propose(Math.max(1, endMs - clock.nowMs()));
     } finally {
       this.#largeWrites.release(sizeBytes);
@@ -219,18 +219,15 @@ export class AtomicWrites {
     }
   }
 
-  async #propose<Result>(
+  #propose<Result>(
     command: Command,
-    { caller, connection, timeoutMs }: WriteCallContext,
+    { caller, connection, onQueued, timeoutMs }: WriteCallContext,
   ): Promise<Result> {
-    const call = {
-      kind: "propose",
-      command,
-      timeoutMs,
-      connection,
-      respond: (result: unknown) => result as Result,
-    } as const;
-    return (await authorizeAndAwaitCall(this.#node.service, call, caller)).result;
+    const respond = (result: unknown) => result as Result;
+    const call = { kind: "propose", command, timeoutMs, connection, respond } as const;
+    return new Promise((resolve, reject) =>
+      authorizeAndRunCall(this.#node.service, call, { caller, onQueued, resolve, reject })
+    );
   }
 
   /**
@@ -293,6 +290,8 @@ const RETRY_PAUSE_MS = 10;
  */
 const LARGE_WRITES_IN_FLIGHT_BYTES_MAX = 4_194_304;
 const SMALL_WRITE_BYTES_MAX = 16_384;
+/** A larger write is encoded in a slice of the scheduler, and so mostly gets a sync of its own. */
+const ENCODED_AT_ONCE_BYTES_MAX = 65_536;
 /**
  * The fraction of its timeout for which a large write may wait behind other large ones. A write
  * that starts later risks an unknown outcome.

@@ -22,9 +22,13 @@ export interface DatabaseCall {
   readonly caller: Caller;
   /** Identifies the request's connection, if it has one. */
   readonly connection?: object | undefined;
+  /** Called once a write has its place among those of its connection. */
+  readonly onQueued?: (() => void) | undefined;
   readonly timeoutMs: number;
   /** Whether the client is `Deno.openKv`, which cannot read the serialized forms that only Node has. */
   readonly isDenoClient: boolean;
+  /** Whether the client has asked for JSON and text as they are stored. */
+  readonly takesJson?: boolean | undefined;
 }
 
 /**

@@ -1,9 +1,10 @@
 // Translates values and versionstamps between KV Connect and the store. `deno_value.ts` in the core lists
 // the forms of values.
 
-import { Buffer } from "node:buffer";
-import { LIMITS } from "@raftkv/core";
+import { Buffer, isUtf8 } from "node:buffer";
+import { LIMITS, VALUE_DEPTH_MAX } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
+import { UNKNOWN_ENCODING_MESSAGE } from "@raftkv/core/api/deno-kv";
 import { toBinaryString } from "@raftkv/core/codec";
 import {
   asFormat15,
@@ -21,9 +22,11 @@ import {
   wrapOpaque,
 } from "@raftkv/core/kv";
 import { ENCODING, type KvEntry, type KvValue } from "@raftkv/core/kv-connect";
+import { PARSE_SLICE_CHARACTERS } from "../json/json_input.ts";
+import { JsonValidator } from "../json/json_validator.ts";
 import { encodeUtf8InSlab } from "../json/stored_value.ts";
 import type { DatabaseCall } from "./call.ts";
-import { type Steps, workUnitsForBytes } from "../steps.ts";
+import { type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "../steps.ts";
 import { v8OfJsonTextInSteps, v8OfParsedJson } from "./v8_of_json.ts";
 
 /**
@@ -37,17 +40,53 @@ export function* toStoredValue(
   { data = NO_BYTES, encoding = 0 }: KvValue,
   { isOpaque }: { readonly isOpaque: boolean },
 ): Steps<EncodedValue> {
-  yield workUnitsForBytes(data.length);
+  const isStoredForm = encoding === ENCODING.json || encoding === ENCODING.text;
+  yield workUnitsForBytes(data.length) * (isStoredForm ? VALIDATION_WORK_SHARE : 1);
   if (encoding === ENCODING.u64 && data.length === 8) {
     return encodeNumeric({ type: "KvU64", value: Buffer.from(data).readBigUInt64LE() });
   }
+  if (isStoredForm) {
+    if (data.length > LIMITS.valueBytesMax) throw new ApiError("value_too_large");
+    const isText = encoding === ENCODING.text;
+    if (isUtf8(data) && (isText || (yield* isCompactJson(data)))) {
+      return { encoding: isText ? "text" : "json", value: data };
+    }
+    throw new ApiError("invalid_body", "A value is not in the form that its encoding names.");
+  }
   if (encoding !== ENCODING.v8 && encoding !== ENCODING.bytes) {
-    throw new ApiError("invalid_body", "A value has no valid encoding.");
+    throw new ApiError("invalid_body", UNKNOWN_ENCODING_MESSAGE);
   }
   const stored = (encoding === ENCODING.v8 && !isOpaque ? yield* v8ToTextOrJson(data) : null) ??
     wrapOpaque(data, encoding);
   if (stored.value.length > LIMITS.valueBytesMax) throw new ApiError("value_too_large");
   return stored;
+}
+
+/** Whether UTF-8 is a value of the encoding `json`. */
+function* isCompactJson(data: Uint8Array): Steps<boolean> {
+  if (!isJsonContainer(data)) return false;
+  const text = decoder.decode(data);
+  const validator = new JsonValidator(text, { start: 0, depthMax: VALUE_DEPTH_MAX });
+  let result;
+  while ((result = validator.read(validator.at + PARSE_SLICE_CHARACTERS)) === "incomplete") {
+    yield WORK_UNITS_PER_STEP;
+  }
+  return result === "complete" && validator.at === text.length && validator.result.isCompact;
+}
+
+/** Whether JSON begins like an object or array, and is not the stored form of a `KvU64`. */
+function isJsonContainer(json: Uint8Array): boolean {
+  return (json[0] === OPEN_BRACE || json[0] === OPEN_BRACKET) && u64In(json) === null;
+}
+
+/**
+ * Returns the KV Connect entry of a record for a client that takes JSON; null if its value must be
+ * converted.
+ */
+export function storedKvEntryOf(key: string, record: KvRecord): KvEntry | null {
+  const { value, encoding, modRevision } = record;
+  if (encoding === "bytes" || (encoding === "json" && !isJsonContainer(value))) return null;
+  return { key, value, encoding: ENCODING[encoding], versionstamp: versionstampOf(modRevision) };
 }
 
 /**
@@ -57,9 +96,11 @@ export function* toStoredValue(
 export function* toKvEntry(
   key: string,
   record: KvRecord,
-  { isDenoClient }: Pick<DatabaseCall, "isDenoClient">,
+  { isDenoClient, takesJson }: Pick<DatabaseCall, "isDenoClient" | "takesJson">,
 ): Steps<KvEntry> {
   yield workUnitsForBytes(record.value.length);
+  const stored = takesJson ? storedKvEntryOf(key, record) : null;
+  if (stored !== null) return stored;
   const { data, encoding } = record.encoding === "json" && record.value.length > 2 * STEP_BYTES
     ? { data: yield* v8OfJsonTextInSteps(decoder.decode(record.value)), encoding: ENCODING.v8 }
     : toKvConnectValue(record);
@@ -71,15 +112,18 @@ export function* toKvEntry(
 /** Returns the versionstamp of a revision: 64 bits, big-endian, and two zeros. */
 export function versionstampOf(revision: number): string {
   const high = Math.floor(revision / 2 ** 32);
-  return String.fromCharCode(0, high >>> 16, high >>> 8 & 255, high & 255) +
-    String.fromCharCode(
-      revision >>> 24,
-      revision >>> 16 & 255,
-      revision >>> 8 & 255,
-      revision & 255,
-      0,
-      0,
-    );
+  return String.fromCharCode(
+    0,
+    high >>> 16,
+    high >>> 8 & 255,
+    high & 255,
+    revision >>> 24,
+    revision >>> 16 & 255,
+    revision >>> 8 & 255,
+    revision & 255,
+    0,
+    0,
+  );
 }
 
 /**
@@ -131,5 +175,9 @@ function toKvConnectValue({ encoding, value }: EncodedValue): Required<KvValue> 
 
 /** For a shorter string, a call into the runtime costs more than it saves. */
 const NATIVE_DECODING_BYTES_MIN = 256;
+/** The work of validating a value, relative to that of converting it. */
+const VALIDATION_WORK_SHARE = 1 / 8;
+const OPEN_BRACE = 0x7b;
+const OPEN_BRACKET = 0x5b;
 const NO_BYTES = new Uint8Array();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });

@@ -65,7 +65,7 @@ function progressOf(revision: number): Uint8Array {
 
 function formatOf(call: DatabaseCall): WatchFormat<Uint8Array> {
   return {
-    nameOf: () => `kv connect ${call.isDenoClient}`,
+    nameOf: () => `kv connect ${call.isDenoClient} ${call.takesJson}`,
     isBatched: true,
     *build(events: readonly KvEvent[], revision: number): Steps<Uint8Array> {
       const changes: KvEntry[] = [];

@@ -1,6 +1,6 @@
 // Reads ranges of a database at one revision.
 
-import { ByteWriter } from "@raftkv/core/codec";
+import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
 import {
   type KvEntry,
   READ_RANGE_OUTPUT_CODEC,
@@ -16,10 +16,16 @@ import { ApiError } from "@raftkv/core/api";
 import { MESSAGE_RESULT_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import type { KeyRange, KvReader, KvRecord, KvView, RangeRequest } from "@raftkv/core/kv";
 import { type DatabaseCall, readLinearizably } from "./call.ts";
-import { revisionOf, toKvEntry, versionstampOf } from "./entries.ts";
+import { revisionOf, storedKvEntryOf, toKvEntry, versionstampOf } from "./entries.ts";
 import { type ChunkSource, RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
 import { requireReadableRevision } from "../operations/read.ts";
-import { runSteps, type Steps, waitingFor, workUnitsForBytes } from "../steps.ts";
+import {
+  runSteps,
+  type Steps,
+  waitingFor,
+  WORK_UNITS_PER_STEP,
+  workUnitsForBytes,
+} from "../steps.ts";
 
 /**
  * A range that a client wants to read, translated to store keys. It doubles as the `Permission`
@@ -74,6 +80,8 @@ export interface DeferredLargeResponse {
   readonly sizeBytes: number;
   /** The stored size of the largest value in the response. Its encoded size may differ. */
   readonly valueBytesMax: number;
+  /** Returns the whole response as an object. */
+  unencoded(): Promise<SnapshotReadOutput>;
   /** Encodes the whole response into one buffer. */
   whole(): Promise<Uint8Array>;
   /**
@@ -83,15 +91,18 @@ export interface DeferredLargeResponse {
   chunks(): Promise<ChunkSource>;
 }
 
+/** The response to a read if it is small, and else the means to build it. */
+export type SnapshotReadResult = SnapshotReadOutput | DeferredLargeResponse;
+
 /**
- * Reads ranges linearizably. Returns the encoded response if it is small, and else a `DeferredLargeResponse`.
+ * Reads ranges linearizably.
  *
  * @throws {ApiError} if the values are too large, or the read fails
  */
 export function snapshotRead(
   call: DatabaseCall,
   wanted: readonly RequestedRange[],
-): Promise<Uint8Array | DeferredLargeResponse> {
+): Promise<SnapshotReadResult> {
   return readLinearizably(call, {
     needs: wanted,
     respond: (store) => readRangesAlreadyAuthorized(call, { store, wanted }),
@@ -102,7 +113,7 @@ export function snapshotRead(
 export function readRangesAlreadyAuthorized(
   call: DatabaseCall,
   ranges: { readonly store: KvReader; readonly wanted: readonly RequestedRange[] },
-): Promise<Uint8Array | DeferredLargeResponse> {
+): SnapshotReadResult | Promise<SnapshotReadResult> {
   return new SnapshotReadEncoder(call, ranges).begin();
 }
 
@@ -136,10 +147,10 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
     call: DatabaseCall,
     { store, wanted }: { readonly store: KvReader; readonly wanted: readonly RequestedRange[] },
   ) {
-    this.#call = call;
     this.#wanted = wanted;
     this.#store = store;
-    const { asOf, withTime } = wanted[0]?.request ?? {};
+    const { asOf, withTime, takesJson } = wanted[0]?.request ?? {};
+    this.#call = { ...call, takesJson };
     const revision = requireReadableRevision(store, asOf ? revisionOf(asOf) : undefined);
     this.#revision = asOf ? { revision } : {};
     const dateMs = withTime ? call.node.service.majorityDateMs() : undefined;
@@ -157,31 +168,46 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
     return this.#view?.loading ?? null;
   }
 
-  async begin(): Promise<Uint8Array | DeferredLargeResponse> {
-    let read: Uint8Array | DeferredLargeResponse | undefined;
+  /** Most reads end within their first step, and so need neither a view nor a promise. */
+  begin(): SnapshotReadResult | Promise<SnapshotReadResult> {
+    const steps = this.#outputIfSmall();
+    for (let work = 0; work < WORK_UNITS_PER_STEP;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      work += step.value;
+    }
+    return this.#finish(steps);
+  }
+
+  async #finish(steps: Steps<SnapshotReadResult>): Promise<SnapshotReadResult> {
+    let read: SnapshotReadResult | undefined;
     try {
-      return read = await this.#run(this.#encodeIfSmall());
+      return read = await this.#run(steps, { hasBegun: true });
     } finally {
       if (read !== this) this.#view?.[Symbol.dispose]();
     }
   }
 
-  whole(): Promise<Uint8Array> {
-    return this.#run(this.#encode(this.#wanted.map((each) => this.#find(each))));
+  unencoded(): Promise<SnapshotReadOutput> {
+    return this.#run(this.#outputOf(this.#wanted.map((each) => this.#find(each))));
+  }
+
+  async whole(): Promise<Uint8Array> {
+    return await this.#run(SNAPSHOT_READ_OUTPUT.encodeInSteps(await this.unencoded()));
   }
 
   async chunks(): Promise<ChunkSource> {
     return this.#encodeInChunks(await this.#run(this.#measure()));
   }
 
-  #run<Result>(steps: Steps<Result>): Promise<Result> {
+  #run<Result>(steps: Steps<Result>, { hasBegun = false } = {}): Promise<Result> {
     const { service: { host: { scheduler } }, largeReads } = this.#call.node;
     const onPause = () => this.view;
-    return runSteps(waitingFor(this, steps), { scheduler, largeReads, onPause });
+    return runSteps(waitingFor(this, steps), { scheduler, largeReads, onPause, hasBegun });
   }
 
-  /** Finds the size of the response, and encodes it if it is small. */
-  *#encodeIfSmall(): Steps<Uint8Array | DeferredLargeResponse> {
+  /** Finds the size of the response, and builds it if it is small. */
+  *#outputIfSmall(): Steps<SnapshotReadResult> {
     const ranges: RecordWithDenoKey[][] = [];
     let valueBytes = 0;
     for (const wanted of this.#wanted) {
@@ -199,7 +225,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
         if (this.sizeBytes <= MESSAGE_RESULT_BYTES_MAX) kept.push(found);
       }
     }
-    if (this.sizeBytes <= MESSAGE_RESULT_BYTES_MAX) return yield* this.#encode(ranges);
+    if (this.sizeBytes <= MESSAGE_RESULT_BYTES_MAX) return yield* this.#outputOf(ranges);
     if (valueBytes > RESPONSE_BYTES_MAX) {
       throw new ApiError(
         "range_too_large",
@@ -210,20 +236,19 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
     return this;
   }
 
-  *#encode(records: readonly Iterable<RecordWithDenoKey | number>[]): Steps<Uint8Array> {
+  *#outputOf(records: readonly Iterable<RecordWithDenoKey | number>[]): Steps<SnapshotReadOutput> {
     const ranges: ReadRangeOutput[] = [];
     for (const [at, wanted] of this.#wanted.entries()) {
       const values: KvEntry[] = [];
       for (const found of records[at]!) {
         if (typeof found === "number") yield found;
-        else values.push(yield* this.#entryOf(found, wanted));
+        else {values.push(
+            this.#storedEntryOf(found, wanted) ?? (yield* this.#entryOf(found, wanted)),
+          );}
       }
       ranges.push(wanted.asked.countOnly === true ? yield* this.#countOf(wanted) : { values });
     }
-    const output = { ranges, ...this.#furtherFields };
-    return this.sizeBytes > MESSAGE_RESULT_BYTES_MAX
-      ? yield* SNAPSHOT_READ_OUTPUT.encodeInSteps(output)
-      : SNAPSHOT_READ_OUTPUT.encode(output);
+    return { ranges, ...this.#furtherFields };
   }
 
   /** Returns the encoded size of each range. */
@@ -284,11 +309,23 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
     }
   }
 
-  *#entryOf({ key, record }: RecordWithDenoKey, { asked }: RequestedRange): Steps<KvEntry> {
+  *#entryOf(found: RecordWithDenoKey, wanted: RequestedRange): Steps<KvEntry> {
+    return this.#storedEntryOf(found, wanted) ??
+      this.#withExpiry(yield* toKvEntry(found.key, found.record, this.#call), found.record);
+  }
+
+  /** Returns the entry of a record, unless its value must be converted. */
+  #storedEntryOf({ key, record }: RecordWithDenoKey, { asked }: RequestedRange): KvEntry | null {
     const entry = asked.keysOnly === true
       ? { key, versionstamp: versionstampOf(record.modRevision) }
-      : yield* toKvEntry(key, record, this.#call);
-    const expireAtMs = record.lease && this.#expiries.get(record.lease);
+      : this.#call.takesJson
+      ? storedKvEntryOf(key, record)
+      : null;
+    return entry && this.#withExpiry(entry, record);
+  }
+
+  #withExpiry(entry: KvEntry, { lease }: KvRecord): KvEntry {
+    const expireAtMs = lease && this.#expiries.get(lease);
     return expireAtMs === undefined ? entry : { ...entry, expireAtMs };
   }
 
@@ -304,6 +341,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
       descending,
       keysOnly,
       bytesMax: PAGE_BYTES_MAX,
+      slab: valueSlab,
       ...this.#revision,
     };
     for (let count = 0;;) {
@@ -314,8 +352,11 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
       }
       const { records, next } = page;
       const expiries = records.map(({ lease }) => lease && node.machine.expireAtMs(lease));
-      for (const [at, record] of records.entries()) {
-        yield workUnitsForBytes(RECORD_OVERHEAD_BYTES + record.key.length);
+      for (let at = 0; at < records.length; at++) {
+        const record = records[at]!;
+        yield workUnitsForBytes(
+          RECORD_OVERHEAD_BYTES + record.key.length + record.value.length * COPY_WORK_SHARE,
+        );
         const key = database.tupleOf(record.key);
         if (key === null) continue;
         const { lease } = record;
@@ -332,11 +373,14 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
   }
 }
 
+const valueSlab = new ByteSlab();
 const SUCCESS_OUTPUT_FIELDS = { readIsStronglyConsistent: true, status: STATUS.success };
 /** The Protocol Buffers tag of the response's field `ranges`. */
 const RANGES_PROTOBUF_TAG = 0x0a;
 /** The overhead of a record besides its key and value, in estimates of size and work. */
 const RECORD_OVERHEAD_BYTES = 64;
+/** The work of copying a value, relative to that of converting it. */
+const COPY_WORK_SHARE = 1 / 32;
 const PAGE_KEYS_MAX = 256;
 const PAGE_BYTES_MAX = RESPONSE_MEMORY_WINDOW_BYTES;
 const CHUNK_BYTES = RESPONSE_MEMORY_WINDOW_BYTES / 4;

@@ -17,9 +17,10 @@ import type { KeysWatch } from "../websocket/deno_kv_watches.ts";
  * @throws {ApiError} if it is malformed, or its first read fails
  */
 export async function openWatch(
-  call: DatabaseCall,
-  { keys: asked = [], prefix = "", after }: Watch,
+  given: DatabaseCall,
+  { keys: asked = [], prefix = "", after, takesJson = false }: Watch,
 ): Promise<KeysWatch> {
+  const call = { ...given, takesJson };
   if (after !== undefined) return await openPrefixWatch(call, { prefix, after });
   const { node: { service, machine }, caller, database, isDenoClient } = call;
   const { events, guard, monitor, host: { scheduler } } = service;
@@ -58,7 +59,7 @@ export async function openWatch(
           bytesMax: Infinity,
           keysOnly: true,
         }).records;
-        const name = `state ${isDenoClient} ${head?.modRevision} ${key}`;
+        const name = `state ${isDenoClient} ${takesJson} ${head?.modRevision} ${key}`;
         return events.shared.run(name, encodeKeyState(key, tuple, call));
       }));
       // Many watches of a key may have waited for the same state.

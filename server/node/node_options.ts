@@ -12,8 +12,7 @@ import type { HttpRequest } from "../listener/message.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeReports } from "../service/reports/node_reports.ts";
 import type { Services } from "../service/services.ts";
-import type { AddSessionProposalWaiter } from "../service/requests/proposal_listeners.ts";
-import type { DirectCalls } from "./direct_calls.ts";
+import type { DirectSessions } from "../session/direct_sessions.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeService } from "./node_service.ts";
 import type { NodeResources, ReplicatedMachine } from "./replicated_machine.ts";
@@ -25,18 +24,8 @@ export interface NodeApi<Result> extends Services<NodeService<Result>> {
   readonly backups: NodeBackups | null;
   /** The HTTP API. */
   readonly app: Hono;
-  /** Serves a call of the embedding program without HTTP. Only a key-value node has it. */
-  readonly sendDirect?: DirectCalls["send"];
-  /**
-   * Lets the embedding program yield to the event loop after the Hono app has built a long
-   * response, so that it continues outside the scheduler's slice.
-   */
-  readonly yieldToSockets?: DirectCalls["yieldToSockets"];
-  /**
-   * Tells the embedding program when the replica has taken a write, so that it can keep its writes
-   * in order.
-   */
-  readonly whenProposed?: AddSessionProposalWaiter;
+  /** Opens a session for the calls of the embedding program. Only a key-value node has it. */
+  readonly openSession?: DirectSessions["open"];
   /** Serves a client's WebSocket. */
   readonly acceptClient: (socket: ClientSocket, request: HttpRequest) => void;
   readonly serveGrpc: GrpcHandler;

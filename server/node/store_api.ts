@@ -39,7 +39,7 @@ import { AuthStartupTasks } from "./auth_tasks.ts";
 import { createScheduledBackups } from "./create_backups.ts";
 import { createViewBudget } from "./create_view_budget.ts";
 import { createGarbageLimit } from "./garbage_limit.ts";
-import { DirectCalls } from "./direct_calls.ts";
+import { DirectSessions } from "../session/direct_sessions.ts";
 import { createStoreService, type StoreServiceOptions } from "./store_service.ts";
 import type { NodeApi } from "./node_options.ts";
 import type { ReplicatedMachine } from "./replicated_machine.ts";
@@ -86,7 +86,7 @@ function createStoreApi(
   memory: StoreMemoryLimits,
 ): NodeApi<CommandResult> {
   const { config, machine, monitor, replica, nodeGauges: node, onEvent } = options;
-  const { service, proposer, writeQueue, renewals } = createStoreService(options);
+  const { service, writeQueue, renewals } = createStoreService(options);
   const authTasks = new AuthStartupTasks(service, options);
   const tokens = new ExpiringTokens(service.guard);
   const quota = new ReportedQuota(service, options);
@@ -125,9 +125,7 @@ function createStoreApi(
     ...services,
     backups,
     app,
-    sendDirect: (request, options) => direct.send(request, options),
-    yieldToSockets: () => direct.yieldToSockets(),
-    whenProposed: proposer.listeners.add,
+    openSession: (session) => direct.open(session),
     acceptClient: (socket, request) => sockets.accept(socket, callerOf(service, request)),
     serveGrpc: lazyGrpcHandler(etcd),
     parts: [
@@ -179,7 +177,7 @@ function createProtocolHandlers(
     operations,
     watchKeys: keysWatchOpener(denoKv),
   });
-  const direct = new DirectCalls(services, { onInternalError, operations });
+  const direct = new DirectSessions({ ...services, onInternalError, operations });
   const app = createApp(services, { onInternalError, origins, denoKv, etcd, sockets });
   return { app, sockets, direct, atomicWrites: denoKv.writes, etcd };
 }

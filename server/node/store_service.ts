@@ -22,7 +22,6 @@ export interface StoreServiceOptions extends NodeServiceOptions<CommandResult> {
 /** The service of a store, and those of its parts that the node drives itself. */
 interface StoreServiceParts {
   readonly service: NodeService<CommandResult, StoreService> & StoreService;
-  readonly proposer: Proposer;
   readonly writeQueue: WriteQueue;
   readonly renewals: LeaseRenewalBatcher;
 }
@@ -58,6 +57,10 @@ export function createStoreService(options: StoreServiceOptions): StoreServicePa
     isStateLost: () => replica.damage.isStateLost,
     hasState: () => replica.hasState,
     awaitState: (limit) => node.awaitState(limit),
+    idleSoleLeaderTerm: () =>
+      replica.members.length === 1 && replica.role === "leader" && requests.isIdle
+        ? replica.term
+        : null,
     host,
     readIndex: (mode, limit, callbacks) => requests.readIndex(mode, limit, callbacks),
   });
@@ -78,7 +81,7 @@ export function createStoreService(options: StoreServiceOptions): StoreServicePa
     proposeThen: proposer.propose.bind(proposer),
     majorityDateMs: () => majorityDateMs(replica, host.clock),
   });
-  return { service, proposer, writeQueue: queue, renewals };
+  return { service, writeQueue: queue, renewals };
 }
 
 /**

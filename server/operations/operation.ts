@@ -73,12 +73,18 @@ export interface OperationImplementation<Request = unknown, Call = ServiceCall>
 }
 
 /** An operation whose fields all come in one message, and which has one JSON response. */
-export interface MessageOperation extends Pick<RequestSchema, "name" | "failures"> {
-  /** Works as {@linkcode OperationImplementation.parseCall}. The writes of one `connection` share a queue. */
-  parseCall(
-    fields: unknown,
-    services: Services<ServingNode> & { readonly connection?: object },
-  ): ServiceCall;
+export interface MessageOperation extends Pick<RequestSchema, "name" | "failures" | "locations"> {
+  /** Works as {@linkcode OperationImplementation.parseCall}. */
+  parseCall(fields: unknown, services: Services<ServingNode>): ServiceCall;
+}
+
+/** A request of Deno KV that the node's own program has built. No JSON can pass for one. */
+export class DecodedMessage<Fields = object> {
+  readonly fields: Fields;
+
+  constructor(fields: Fields) {
+    this.fields = fields;
+  }
 }
 
 /** The values of fields after validation. */

@@ -12,8 +12,8 @@ import type {
   Permission,
   RangeRequest,
 } from "@raftkv/core/kv";
-import { keyResponseJson, listJson, listJsonParts } from "../json/kv_json.ts";
-import type { ReadConsistency } from "../service/services.ts";
+import { entryObjectOf, keyResponseJson, listJson, listJsonParts } from "../json/kv_json.ts";
+import type { ReadConsistency, Services, ServingNode } from "../service/services.ts";
 import { countAtRevision, type RangeInImmutableView, readRecordBatches } from "./ndjson.ts";
 import { encodePageCursor, requirePageCursorOfList } from "./page_cursor.ts";
 import { finishTextIfOneStep } from "../json/chunked_text.ts";
@@ -97,7 +97,7 @@ export interface FoundKey {
 export const get = storeOperation("get", {
   fields: { key, revision, ...READ_FIELDS },
   failures: ["key_not_found", "compacted", "future_revision"],
-  call: (request) => keyReadCall(request, keyResponse),
+  call: (request, { isDirect }) => keyReadCall(request, isDirect ? directKeyResponse : keyResponse),
 });
 
 /**
@@ -121,6 +121,12 @@ export function keyResponse({ record, revision }: FoundKey): ServiceResponse {
     revision,
     modRevision,
   };
+}
+
+function directKeyResponse({ record, revision }: FoundKey): ServiceResponse {
+  const entries = entryObjectOf(record);
+  entries.revision = revision;
+  return { json: "", direct: { entries }, revision };
 }
 
 /** Opens a view in which a read at `revision` can be repeated. Null if the store no longer has it. */
@@ -166,12 +172,12 @@ export const limit = integerSchema(1, LIMITS.listItemsMax).optional().meta({
 export const range = storeOperation("range", {
   fields: { ...LIST_FIELDS, limit },
   failures: ["invalid_cursor", "compacted", "future_revision"],
-  call: (request, { service: { host: { scheduler } } }) => {
+  call: (request, services) => {
     const listed = parseList(request, LIMITS.listItemsDefault);
     return readCall(
       request,
       rangeReadPermission(listed.range),
-      (reader) => listPageResponse(reader, listed, scheduler),
+      (reader) => listPageResponse(reader, listed, services),
     );
   },
 });
@@ -234,14 +240,18 @@ function parseList(request: ListRequest, limitDefault: number): ParsedListReques
 function listPageResponse(
   reader: KvReader,
   { requested, range, countOnly }: ParsedListRequest,
-  scheduler: Scheduler,
+  { service: { host: { scheduler } }, isDirect }: Services<ServingNode>,
 ) {
   const revision = requireReadableRevision(reader, requested);
   const request = { ...range, revision };
   if (countOnly) return countResponse(reader, request, scheduler);
-  const { records, next } = reader.range(request);
+  const { records, next } = reader.range(isDirect ? { ...request, asViews: true } : request);
   const cursor = next === null ? null : encodePageCursor({ ...request, last: next });
   const page = { cursor, revision, keysOnly: range.keysOnly };
+  if (isDirect) {
+    const items = records.map((record) => entryObjectOf(record, page));
+    return { json: "", direct: { entries: { items, cursor, revision } }, revision };
+  }
   const json = finishTextIfOneStep(listJson(records, page));
   if (typeof json === "string") return { json, revision };
   const again = { ...request, limit: records.length };

@@ -88,6 +88,8 @@ export interface CallOptions extends TimeLimit {
    * connection as one flow.
    */
   readonly connection?: object | undefined;
+  /** Called once a write has its place among those of its connection. */
+  readonly onQueued?: (() => void) | undefined;
 }
 
 /** Callbacks for the end of a call, of which one is called once. They cost less than a promise. */
@@ -147,6 +149,8 @@ export interface Services<Service = StoreService> {
   readonly service: Service;
   readonly admin: AdminService;
   readonly reports: ReportService;
+  /** Whether the request comes from the node's own process, which takes objects in place of JSON. */
+  readonly isDirect?: boolean;
 }
 
 /**

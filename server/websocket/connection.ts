@@ -1,32 +1,24 @@
-// The connection of one client. It starts each request when its message arrives and sends each
-// response when it is ready, so a response may overtake an earlier one. Messages that are ready
-// together share a frame, up to a size limit.
+// The WebSocket of one client: its frames, its limits and its watches. A session (../session/) executes
+// its requests. Messages that are ready together share a frame, up to a size limit.
 
-import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";
 import { LIMITS } from "@raftkv/core";
 import { apiErrorOf, failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
 import { type JsonFields, requireJsonObject } from "../json/json_input.ts";
 import type { Services } from "../service/services.ts";
-import { type ResponseInfo, servedJsonField } from "../service/response_info.ts";
-import { runRemainingSteps, runSteps } from "../steps.ts";
-import {
-  authorizeAndRunCall,
-  requireTokenThen,
-  type ServiceResponse,
-} from "../service/calls/service_call.ts";
+import { servedJsonField } from "../service/response_info.ts";
+import { authorizeAndRunCall } from "../service/calls/service_call.ts";
+import { exceedsUtf8Bytes, Session } from "../session/session.ts";
 import type { MessageOperation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { bytesChargedToBudget, IncomingFrames, type ParsedClientFrame } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
-import { DelayedReads, slowReaderFailure } from "../service/calls/delayed_reads.ts";
+import { slowReaderFailure } from "../service/calls/delayed_reads.ts";
 import { OutgoingMessages } from "./outgoing.ts";
 import { ConnectionWatches } from "./connection_watches.ts";
 import { DenoKvWatches, type KeysWatchOpener } from "./deno_kv_watches.ts";
 import type { Caller } from "@raftkv/core/kv";
-import { requestIdIfSafeToLog } from "../auth/tokens.ts";
 import { auth, setSocketTokenSchema } from "../operations/auth.ts";
-import { PendingRequest } from "./pending_request.ts";
 import { cancel, watch, watchCall } from "../operations/watch.ts";
 
 /** The services, limits and callbacks of one WebSocket connection. */
@@ -54,26 +46,23 @@ export interface ConnectionOptions extends Services {
 /** Serves the requests and watches of one WebSocket client. */
 export class Connection {
   readonly #socket: ClientSocket;
-  readonly #options: ConnectionOptions & { readonly connection: object };
+  readonly #options: ConnectionOptions;
   readonly #pending = new Set<number>();
   readonly #watches: ConnectionWatches;
   readonly #denoKvWatches: DenoKvWatches;
   readonly #outgoing: OutgoingMessages;
   readonly #incoming: IncomingFrames;
-  readonly #delayedReads = new DelayedReads(() => this.#mustReadsWait());
+  readonly #session: Session;
   #caller: Caller;
   /** The last time at which the client had a valid token or needed none. */
   #lastAuthenticatedMs: number;
-  #pendingBytes = 0;
-  /** The number of large responses that are being written. */
-  #writing = 0;
-  #writingBytes = 0;
   #isEnded = false;
   #isPaused = false;
 
   constructor(socket: ClientSocket, hello: string, options: ConnectionOptions) {
     this.#socket = socket;
-    this.#options = { ...options, connection: this };
+    this.#options = options;
+    this.#session = new Session({ ...options, mustReadsWait: () => this.#mustReadsWait() });
     this.#caller = options.caller;
     const { host, budget } = options.service;
     this.#lastAuthenticatedMs = host.clock.nowMs();
@@ -112,17 +101,12 @@ export class Connection {
 
   /** About how many bytes the client has not read, with the values of responses that are being written. */
   get unreadBytes(): number {
-    return this.#outgoing.unreadBytes + this.#writingBytes;
+    return this.#outgoing.unreadBytes + this.#session.writingBytes;
   }
 
   /** The caller, as identified by the handshake or by the last `authenticate` message. */
   get caller(): Caller {
     return this.#caller;
-  }
-
-  /** The size of the pending requests. */
-  get pendingBytes(): number {
-    return this.#pendingBytes;
   }
 
   get watchCount(): number {
@@ -222,77 +206,28 @@ export class Connection {
   ): void {
     const sizeBytes = frame.messageBytes;
     this.#admit(id, sizeBytes);
-    const { service } = this.#options;
-    const requestId = requestIdIfSafeToLog(fields.requestId ?? fields.idempotencyKey);
-    const caller = requestId === "" ? this.#caller : { ...this.#caller, requestId };
-    const route = service.monitor.route("WebSocket", operation.name);
-    const request = new PendingRequest(this, route, { id, sizeBytes, caller });
     this.#pending.add(id);
-    this.#pendingBytes += sizeBytes;
-    service.budget.take(bytesChargedToBudget(sizeBytes));
-    const reject = (thrown: unknown) => request.reject(thrown);
-    const resolve = () => {
-      try {
-        const call = operation.parseCall(fields, this.#options);
-        authorizeAndRunCall(
-          service,
-          call.kind === "read"
-            ? { ...this.#delayedReads.withBackpressure(call), client: this }
-            : call,
-          request,
-        );
-      } catch (thrown) {
-        reject(thrown);
-      }
-    };
-    if (frame.isLarge) requireTokenThen(service, { caller, client: this, resolve, reject });
-    else resolve();
-  }
-
-  /** Sends the response to a request. */
-  onResponse(request: PendingRequest, response: ServiceResponse, served?: ResponseInfo): void {
-    const { json, valueBytes = LIMITS.commitAnswerBytesMax } = response;
-    if (typeof json === "string") return this.#respond(request, json, { response, served });
-    // Write it at once: a thousand responses of one turn could take gigabytes while they wait to be
-    // written.
-    if (this.#writing >= INCREMENTAL_RESPONSES_MAX) {
-      return this.#respond(request, runRemainingSteps(json), { response, served });
-    }
-    this.#writing++;
-    this.#writingBytes += valueBytes;
-    const { scheduler } = this.#options.service.host;
-    // An unhandled rejection would end the node.
-    runSteps(json, { scheduler, hasBegun: true }).finally(() => {
-      this.#writing--;
-      this.#writingBytes -= valueBytes;
-    }).then(
-      (text) => this.#respond(request, text, { response, served }),
-      (thrown) => this.onFailure(request, thrown),
-    ).catch((thrown) => this.#options.onInternalError(thrown));
-  }
-
-  #respond(
-    { id, sizeBytes }: PendingRequest,
-    json: string,
-    { response, served }: {
-      readonly response: ServiceResponse;
-      readonly served: ResponseInfo | undefined;
-    },
-  ): void {
-    this.#removePending(id, sizeBytes);
-    const mark = response.replayed === true ? ',"replayed":true' : "";
-    this.#outgoing.send(`{"id":${id},"result":${json}${mark}${servedJsonField(served)}}`);
-  }
-
-  /** Sends the failure of a request. */
-  onFailure({ id, sizeBytes }: PendingRequest, thrown: unknown): void {
-    this.#removePending(id, sizeBytes);
-    this.#fail(id, thrown);
+    this.#options.service.budget.take(bytesChargedToBudget(sizeBytes));
+    this.#session.start({
+      operation,
+      fields,
+      caller: this.#caller,
+      sizeBytes,
+      isLarge: frame.isLarge,
+      onResult: (json, { replayed }, served) => {
+        this.#removePending(id, sizeBytes);
+        const mark = replayed === true ? ',"replayed":true' : "";
+        this.#outgoing.send(`{"id":${id},"result":${json}${mark}${servedJsonField(served)}}`);
+      },
+      onFailure: (failure) => {
+        this.#removePending(id, sizeBytes);
+        this.#sendFailure(id, failure);
+      },
+    });
   }
 
   #removePending(id: number, sizeBytes: number): void {
     this.#pending.delete(id);
-    this.#pendingBytes -= sizeBytes;
     this.#options.service.budget.release(bytesChargedToBudget(sizeBytes));
     this.#resume();
   }
@@ -308,13 +243,13 @@ export class Connection {
       throw new ApiError("invalid_argument", `The id ${id} is in use.`);
     }
     const isTooMuch = this.#pending.size >= requestsMax ||
-      (this.#pending.size > 0 && this.#pendingBytes + sizeBytes > requestBytesMax);
+      (this.#pending.size > 0 && this.#session.pendingBytes + sizeBytes > requestBytesMax);
     if (isTooMuch) {
       throw new ApiError("overloaded", "This socket has too many unanswered requests.");
     }
     if (this.#hasTooMuchUnread()) throw slowReaderFailure();
     const isNearly = this.#pending.size + 1 >= requestsMax ||
-      this.#pendingBytes + sizeBytes >= requestBytesMax / 2;
+      this.#session.pendingBytes + sizeBytes >= requestBytesMax / 2;
     if (isNearly) this.#pause();
   }
 
@@ -381,6 +316,10 @@ export class Connection {
   #fail(id: number | null, thrown: unknown): void {
     const failure = apiErrorOf(thrown);
     if (failure.code === "internal") this.#options.onInternalError(thrown);
+    this.#sendFailure(id, failure);
+  }
+
+  #sendFailure(id: number | null, failure: ApiError): void {
     const mark = failure instanceof ReplayedFailure ? ',"replayed":true' : "";
     this.#outgoing.send(
       `{"id":${id},"error":${JSON.stringify(failureBody(failure).error)}${mark}}`,
@@ -391,7 +330,7 @@ export class Connection {
   #isFull(): boolean {
     const { requestsMax, requestBytesMax } = this.#options.limits;
     return this.#outgoing.isCongested || this.#pending.size >= requestsMax / 2 ||
-      this.#pendingBytes >= requestBytesMax / 2 ||
+      this.#session.pendingBytes >= requestBytesMax / 2 ||
       this.#incoming.waitingUnits > READ_AHEAD_CHARACTERS;
   }
 
@@ -408,7 +347,7 @@ export class Connection {
    */
   #mustReadsWait(): boolean {
     if (this.#isEnded || this.#hasTooMuchUnread()) throw slowReaderFailure();
-    const isBehind = this.#outgoing.isBehind || this.#writingBytes > LIMITS.valueBytesMax;
+    const isBehind = this.#outgoing.isBehind || this.#session.writingBytes > LIMITS.valueBytesMax;
     return isBehind && this.#options.isCrowded();
   }
 
@@ -441,15 +380,4 @@ const READ_AHEAD_CHARACTERS = 65_536;
 /** The socket is closed if its unprocessed frames exceed this multiple of `requestBytesMax`. */
 const BACKLOG_TO_REQUEST_LIMIT_RATIO = 4;
 
-/**
- * The maximum number of large responses per connection whose JSON is written incrementally at the
- * same time. Further ones are written at once.
- */
-const INCREMENTAL_RESPONSES_MAX = 4;
-
 const UNAUTHENTICATED_MS_MAX = 10_000;
-
-function exceedsUtf8Bytes(text: string, bytesMax: number): boolean {
-  // UTF-8 takes at most three bytes for a UTF-16 unit.
-  return text.length * 3 > bytesMax && Buffer.byteLength(text) > bytesMax;
-}

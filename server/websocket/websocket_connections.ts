@@ -113,7 +113,13 @@ export class WebSocketConnections {
   #hello(): string {
     const { nodeId, clusterId } = this.#service;
     const denoKv = this.#options.operations?.has("snapshotRead");
-    const identity = JSON.stringify({ protocol: SUBPROTOCOL, denoKv, clusterId, nodeId });
+    const identity = JSON.stringify({
+      protocol: SUBPROTOCOL,
+      denoKv,
+      denoKvJson: denoKv,
+      clusterId,
+      nodeId,
+    });
     const { revision } = this.#service.events;
     return `{"type":"hello",${identity.slice(1, -1)},${this.#leaderFields()},` +
       `"revision":${revision},"limits":${JSON.stringify(this.#limits)}}`;

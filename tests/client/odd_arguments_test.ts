@@ -12,7 +12,6 @@ import {
 } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import { startMember } from "@raftkv/embed/member";
-import type { StoreNode } from "@raftkv/server";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { heavy } from "../support/heavy.ts";
 import { slow } from "../support/needs.ts";
@@ -147,23 +146,6 @@ Deno.test("a request that cannot be sent fails as not_applied, without an attemp
     assertEquals([outcome, retryable], ["not_applied", false]);
   }
 });
-
-Deno.test(
-  "an embedded node refuses an invalid direct call, and does not leave it to HTTP",
-  heavy,
-  async () => {
-    await using kv = await RaftKV.open({ ...PATIENT, directory: ":memory:" });
-    const request = {
-      op: "range",
-      fields: { limit: 0 },
-      body: undefined,
-      token: undefined,
-      store: {},
-    } as const;
-    const response = await (kv.node as StoreNode).api.sendDirect!(request);
-    assertEquals(Object(response?.content).code, "invalid_argument");
-  },
-);
 
 Deno.test(
   "numbers that are given as digits, and lease ids as numbers, stay valid",

@@ -11,7 +11,6 @@ import {
   WEBSOCKET_COSTLY_BACKLOG_BYTES,
 } from "../../server/flow/limits.ts";
 import { RESPONSE_MEMORY_WINDOW_BYTES } from "../../server/flow/response_windows.ts";
-import { ORDERED_WRITE_BYTES_MAX } from "../../server/node/direct_calls.ts";
 
 const THRESHOLDS: readonly number[] = [
   // A costly write waits in the node's queue.
@@ -24,8 +23,6 @@ const THRESHOLDS: readonly number[] = [
   WEBSOCKET_REQUEST_BYTES_MAX,
   // A body needs a reservation.
   READ_BEFORE_RESERVING_BYTES_MAX,
-  // A write of an embedded store leaves the direct path.
-  ORDERED_WRITE_BYTES_MAX,
   // etcd's API sends a response in pieces.
   CHUNK_BYTES,
   // A response needs a window, and Deno KV repeats the read over HTTP.

@@ -44,8 +44,6 @@ export type Route = `${string} ${string}`;
 export interface Path {
   /** The routes that count it, in order. */
   readonly routes: readonly Route[];
-  /** Whether an embedded client passes it to the Hono app, because it is too large for a direct call. */
-  readonly usesHono?: boolean;
 }
 
 /** One way in which a request reaches the store. */

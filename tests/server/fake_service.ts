@@ -111,6 +111,7 @@ export class FakeService implements Services, StoreService, AdminService {
       (result) => settle.resolve(result, this.served),
       settle.reject,
     );
+    options.onQueued?.();
   }
 
   readThen(freshness: ReadConsistency, options: CallOptions, settle: Callbacks<KvReader>): void {

@@ -52,7 +52,7 @@ const SERVER_ORDER: readonly string[] = [
     "auth",
     "service",
   ],
-  ...["operations", "membership", "listener", "websocket", "kv_connect", "openapi"],
+  ...["operations", "membership", "listener", "session", "websocket", "kv_connect", "openapi"],
   ...["etcd", "page", "http", "backups", "node", "backup_files.ts"],
   ...["errors.ts", "mod.ts", "grpc.ts"],
 ];
@@ -60,6 +60,7 @@ const SERVER_ORDER: readonly string[] = [
 /** The lower parts of `client/`. Each imports only those before it, and the others import any. */
 const CLIENT_ORDER: readonly string[] = [
   "brand.ts",
+  "linked_list.ts",
   "option_names.ts",
   "kv_error.ts",
   "request_options.ts",

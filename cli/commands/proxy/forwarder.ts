@@ -179,7 +179,9 @@ export class Forwarder {
       }
       return message;
     };
-    for await (const output of held.client.watch(database, messageOf, { signal, keepsAll })) {
+    for await (
+      const output of held.client.watch(database, messageOf, { signals: [signal], keepsAll })
+    ) {
       hasBegun = true;
       const frame = new Uint8Array(4 + output.length);
       new DataView(frame.buffer).setUint32(0, output.length, true);

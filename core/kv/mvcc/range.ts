@@ -48,6 +48,8 @@ export interface RangeRequest extends KeyRange {
    * only until the next entry is applied.
    */
   readonly asViews?: boolean;
+  /** An allocator for the copies of small values. */
+  readonly slab?: ByteSlab;
   /** The `next` of the previous page. Reading continues after it. */
   readonly after?: Key;
   /** Maximum number of records; at least 1. */

@@ -8,14 +8,14 @@
 //
 // What can wait in the channel is bounded:
 //
-// - Reads and HTTP requests: by their number for each handle (app_end.ts).
+// - Reads (in the client) and HTTP requests (app_end.ts): by their number for each handle.
 // - Writes: by the window of their client's session. So no write waits behind reads.
 // - Results: the node delays reads while the app has too many unread bytes (node_end.ts).
 // - Streams: by their credit.
 //
 // Renewals, cancellations and credit never wait.
 
-import type { DirectRequest, DirectResponse } from "@raftkv/client/direct";
+import type { DirectRequest, DirectResponse } from "@raftkv/core/api";
 
 interface RequestMessage {
   readonly id: number;
@@ -27,10 +27,8 @@ interface RequestMessage {
 export interface CallMessage extends RequestMessage {
   readonly kind: "call";
   readonly request: DirectRequest;
-  /** For a write with an idempotency key: its handle, whose writes keep their order. */
-  readonly handle?: number;
-  /** Set for a read that is part of a renewal. */
-  readonly isUrgent?: true;
+  /** Its handle, whose writes keep their order. */
+  readonly handle: number;
 }
 
 /** A request to the Hono app. */
@@ -44,23 +42,22 @@ export interface FetchMessage extends RequestMessage {
 export type MessageToNode =
   | CallMessage
   | FetchMessage
-  /** Ends a stream, or drops a write that still waits for its turn. */
+  /** Ends a stream. */
   | { readonly kind: "cancel"; readonly id: number }
   /** Lets the node send further chunks of a stream, until they cost this much. */
   | { readonly kind: "credit"; readonly id: number; readonly bytes: number }
   /** The app has received this many further bytes in results. */
   | { readonly kind: "received"; readonly bytes: number };
 
+/** The response to a direct call. `from` is left out unless it has changed. */
+export interface ResultMessage extends Partial<DirectResponse> {
+  readonly kind: "result";
+  readonly id: number;
+}
+
 /** A message from the node. Each call or request gets one `result`, `head` or `thrown`. */
 export type MessageToApp =
-  | {
-    readonly kind: "result";
-    readonly id: number;
-    /** Null if the node has declined or dropped the call. */
-    readonly content: DirectResponse["content"] | null;
-    /** Left out unless it has changed. */
-    readonly from?: DirectResponse["from"];
-  }
+  | ResultMessage
   | {
     readonly kind: "head";
     readonly id: number;
@@ -80,8 +77,11 @@ export function costOfChunk({ length }: Uint8Array): number {
 }
 
 /** Returns the bytes of a result that count as unread until the app has received it. */
-export function sizeOfResult(content: DirectResponse["content"] | null): number {
-  return typeof content === "string" || content instanceof Uint8Array ? content.length : 0;
+export function sizeOfResult({ json = "", message, entries }: Partial<DirectResponse>): number {
+  if (entries === undefined) return message instanceof Uint8Array ? message.length : json.length;
+  const { items = [entries] } = entries as { readonly items?: readonly object[] };
+  return (items as readonly { readonly key: string; readonly value?: string }[])
+    .reduce((sum, { key, value = "" }) => sum + key.length + value.length, 0);
 }
 
 /** Returns bytes that can be posted. A structured clone would copy the whole buffer of a view. */
@@ -98,9 +98,9 @@ const TRANSFERRED_BYTES_MIN = 16_384;
  */
 export function transferablesOf(messages: readonly MessageToApp[]): ArrayBuffer[] {
   return messages.flatMap((each) =>
-    each.kind === "result" && each.content instanceof Uint8Array &&
-      each.content.length >= TRANSFERRED_BYTES_MIN
-      ? each.content.buffer as ArrayBuffer
+    each.kind === "result" && each.message instanceof Uint8Array &&
+      each.message.length >= TRANSFERRED_BYTES_MIN
+      ? each.message.buffer as ArrayBuffer
       : []
   );
 }

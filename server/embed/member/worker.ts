@@ -13,6 +13,7 @@ import { batching } from "../channel/batching.ts";
 import { transferablesOf } from "../channel/messages.ts";
 import { NodeEnd } from "../channel/node_end.ts";
 import { describingEvents } from "../described_events.ts";
+import { OwnNode } from "../in_process_transport.ts";
 import { collectGivenSettings, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "../directory_in_use.ts";
 import { memberConfigOf } from "./member_config.ts";
@@ -66,10 +67,10 @@ async function startNodeForApp(
   const config = memberConfigOf(settings);
   const onEvent = eventSender({ config, wording }, request);
   const node = await startEmbeddedNode(config, { onEvent, signal: closing.signal });
-  channel = new NodeEnd(node, {
-    wording,
-    send: batching((messages) => workerScope.postMessage(messages, transferablesOf(messages))),
-  });
+  channel = new NodeEnd(
+    new OwnNode(node, wording),
+    batching((messages) => workerScope.postMessage(messages, transferablesOf(messages))),
+  );
   const { nodeId, url } = node;
   workerScope.postMessage({ kind: "started", nodeId, url, appToken: config.appToken });
   return node;

@@ -2,7 +2,7 @@
 // and how its result becomes the response. The interfaces differ only in how they read requests and write
 // responses.
 
-import { ApiError, CompactedFailure } from "@raftkv/core/api";
+import { ApiError, CompactedFailure, type DirectResponse } from "@raftkv/core/api";
 import {
   type Caller,
   type Command,
@@ -26,7 +26,6 @@ import type { ResponseInfo } from "../response_info.ts";
 import type { ChunkedText } from "../../json/chunked_text.ts";
 import type { AuditAction } from "../../auth/audit_log.ts";
 import type { Guard } from "../../auth/guard.ts";
-import type { PipelinedConnection } from "../../flow/mod.ts";
 
 /** A response, the same over HTTP and WebSocket. */
 export interface ServiceResponse {
@@ -35,8 +34,8 @@ export interface ServiceResponse {
    * generator that still has to write it.
    */
   readonly json: ChunkedText;
-  /** For Deno KV: the encoded message in `json`, which a direct call returns instead. */
-  readonly message?: Uint8Array;
+  /** The result for the node's own process, in place of `json`, which is then empty. */
+  readonly direct?: Pick<DirectResponse, "entries" | "message">;
   /**
    * Opens a view, and returns the same JSON in short parts that are read from it. Null if the store
    * no longer has the revision. Only a large page of a range has this.
@@ -119,7 +118,11 @@ interface NodeFunctionCall<Result = ServiceResponse, Service = StoreService> {
   /** The action to record in this node's audit log when the call begins, if auditing is on. */
   readonly audited?: AuditAction;
   /** Creates the response. */
-  readonly respond: (service: Service, caller: Caller) => Result | Promise<Result>;
+  readonly respond: (
+    service: Service,
+    caller: Caller,
+    order: CallOrder,
+  ) => Result | Promise<Result>;
 }
 
 /** The service that executes a call, and the caller. */
@@ -129,11 +132,12 @@ export interface CallContext<Service = StoreService> {
 }
 
 /** The caller of a call, and the callbacks for its end. */
-export interface PendingCall<Result> extends Callbacks<Result> {
+export interface PendingCall<Result> extends Callbacks<Result>, CallOrder {
   readonly caller: Caller;
-  /** The client's pipelined connection, if it has one. See {@linkcode CallOptions.client}. */
-  readonly client?: PipelinedConnection | undefined;
 }
+
+/** What keeps a call in order with the others of its connection. */
+type CallOrder = Pick<CallOptions, "client" | "onQueued">;
 
 /** The parts of a node that check a token. */
 type TokenCheckingNode = Pick<ServingNode, "guard" | "readThen">;
@@ -267,9 +271,10 @@ function runAuthorizedCall<Result>(
       }
       const { command, respond, timeoutMs, explain = false } =
         call.atDate?.(service.guard.dateMs()) ?? call;
-      const { client } = pending;
+      const { client, onQueued } = pending;
       const { connection } = call;
-      return service.proposeThen(command, { timeoutMs, explain, caller, client, connection }, {
+      const options = { timeoutMs, explain, caller, client, connection, onQueued };
+      return service.proposeThen(command, options, {
         resolve: (result, served) =>
           settleWithResponse(pending, () => respond(requireAcceptedResult(result)), served),
         reject,
@@ -286,7 +291,7 @@ function runAuthorizedCall<Result>(
       });
     case "node":
       if (call.audited !== undefined) recordInAuditLogIfEnabled({ service, caller }, call.audited);
-      return settleWithResponse(pending, () => call.respond(service, caller));
+      return settleWithResponse(pending, () => call.respond(service, caller, pending));
   }
 }
 

@@ -23,6 +23,8 @@ interface ConsistentReadsOptions {
   readonly hasState: () => boolean;
   /** Resolves once the node has caught up since its start. */
   readonly awaitState: (limit: TimeLimit) => Promise<void>;
+  /** Returns the node's term if it leads a cluster of one, and has no pending request; else null. */
+  readonly idleSoleLeaderTerm: () => number | null;
   readonly host: Host;
   /** Asks the leader for a read index, and calls back when the node has applied it. */
   readonly readIndex: (
@@ -31,6 +33,12 @@ interface ConsistentReadsOptions {
     callbacks: Callbacks<ReadTimings>,
   ) => void;
 }
+
+/**
+ * How many reads of a cluster of one may follow a read index without another. The cycle of the next
+ * one lets the event loop turn, so a program that reads its own node in a loop starves no timer.
+ */
+const READS_WITHOUT_INDEX_MAX = 8;
 
 /** Serves the reads of one node and tracks the age of its state. */
 export class ConsistentReads {
@@ -46,6 +54,8 @@ export class ConsistentReads {
    * successor.
    */
   #freshAtMs = -Infinity;
+  /** The term in which the node has had a read index as the only member, and the reads since. */
+  #sole: { readonly term: number | null; reads: number } = { term: null, reads: 0 };
 
   constructor(node: ConsistentReadsOptions) {
     this.#node = node;
@@ -65,10 +75,16 @@ export class ConsistentReads {
       if (this.#node.hasState() || wanted.isOfMembers === true) return serve();
       return void this.#node.awaitState(options).then(serve, callbacks.reject);
     }
+    if (options.explain !== true && this.#needsNoIndex()) {
+      this.#freshAtMs = startMs;
+      const served = () => ({ consistency: "linearizable" } as const);
+      return this.#whenReached({ wanted, options, startMs }, callbacks, served);
+    }
     const mode = consistency === "lease" ? "lease" : "linearizable";
     this.#node.readIndex(mode, options, {
       resolve: (timings) => {
         this.#freshAtMs = Math.max(this.#freshAtMs, timings.askedAtMs);
+        this.#sole = { term: this.#node.idleSoleLeaderTerm(), reads: 0 };
         const served = (): ResponseInfo => ({
           // A lease read that a quorum has confirmed is reported as linearizable.
           consistency: timings.proof === "lease" ? "lease" : "linearizable",
@@ -83,6 +99,16 @@ export class ConsistentReads {
       reject: (thrown) =>
         callbacks.reject(consistency === "stale" ? mapToTooStaleError(thrown) : thrown),
     });
+  }
+
+  /**
+   * The only member applies each write before it acknowledges it, and no other node can lead. So once
+   * a read index has shown that it has applied its log, its state stays the latest for that term.
+   */
+  #needsNoIndex(): boolean {
+    const { term } = this.#sole;
+    return term !== null && term === this.#node.idleSoleLeaderTerm() &&
+      this.#sole.reads++ < READS_WITHOUT_INDEX_MAX;
   }
 
   #staleInfo({ explain }: CallOptions, startMs: number): ResponseInfo {

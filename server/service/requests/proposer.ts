@@ -18,7 +18,6 @@ import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
 import { timingSpansOfWrite } from "../response_info.ts";
 import { COSTLY_WRITES_IN_FLIGHT_COST_MAX } from "../../flow/limits.ts";
 import { fairnessKeyOf, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";
-import { SessionProposalWaiters } from "./proposal_listeners.ts";
 import type { LeaseRenewalBatcher } from "./renewals.ts";
 
 /** The parts of a node that a command passes through on its way to the replica. */
@@ -43,14 +42,11 @@ interface Proposal {
 
 /** A proposal as the replica takes it. */
 interface EncodedProposal extends ReplicaRequest<CommandResult> {
-  readonly command: Command;
   readonly payload: Uint8Array;
 }
 
 /** Proposes the commands of one node's clients. */
 export class Proposer {
-  /** The callbacks of the embedding program that wait for its writes to be proposed. */
-  readonly listeners = new SessionProposalWaiters();
   readonly #options: ProposerOptions;
 
   constructor(options: ProposerOptions) {
@@ -61,6 +57,7 @@ export class Proposer {
   propose(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void {
     const namesCaller = command.kind === "auth" || this.#options.guard.auth.isUsed;
     this.#send({ command, options, callbacks, namesCaller });
+    options.onQueued?.();
   }
 
   #send(proposal: Proposal): void {
@@ -99,7 +96,6 @@ export class Proposer {
     if (onEnd === null) return queue.add(this.#queued(encoded, { options, cost }));
     const { resolve, reject } = withEndCallback(encoded, onEnd);
     requests.send(options, { inputOf: encoded.inputOf, resolve, reject });
-    this.listeners.onProposed(command);
   }
 
   #encode(proposal: Proposal): EncodedProposal {
@@ -110,7 +106,6 @@ export class Proposer {
     const explains = options.explain === true;
     const startMs = explains ? clock.nowMs() : 0;
     return {
-      command,
       payload,
       inputOf: (requestId, deadlineMs) => ({
         kind: "propose",
@@ -138,7 +133,7 @@ export class Proposer {
 
   /** Converts an encoded proposal into an item of the write queue. */
   #queued(
-    { command, payload, inputOf, resolve, reject }: EncodedProposal,
+    { payload, inputOf, resolve, reject }: EncodedProposal,
     { options, cost }: { readonly options: CallOptions; readonly cost: number },
   ): QueuedWrite {
     const { host: { clock, scheduler }, requests } = this.#options;
@@ -167,7 +162,6 @@ export class Proposer {
           onEnd();
         },
       });
-      this.listeners.onProposed(command);
     };
     const connection = options.client ?? options.connection;
     const owner = fairnessKeyOf(options.caller ?? ANONYMOUS);

@@ -41,6 +41,11 @@ export class ReplicaRequests<Result> {
     return this.#isStopping;
   }
 
+  /** Whether it takes requests, and has none. */
+  get isIdle(): boolean {
+    return this.#pending.size === 0 && !this.#isStopping;
+  }
+
   /** Sends a request to the replica and calls back when it ends. */
   send(limit: TimeLimit, request: ReplicaRequest<Result>): void {
     if (this.#isStopping) return request.reject(new ApiError("stopping"));

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { type DenoKv, type KvChange, KvError } from "@raftkv/denokv";
-import { readAhead, UnreadMessages } from "../../../client/kv_connect/watch_frames.ts";
+import { readAhead } from "../../../client/kv_connect/watch_frames.ts";
 import { type Intercept, optionsOf } from "../../support/client/intercepted_client.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -141,7 +141,7 @@ Deno.test("a watch that reads ahead on a shared connection ends at its limit, an
   async function* frames() {
     for (;;) yield await Promise.resolve(new Uint8Array(400_000).fill(sent++));
   }
-  const read = readAhead(frames(), new UnreadMessages({ keepsAll: true }));
+  const read = readAhead(frames(), { keepsAll: true });
   const first = await read.next();
   await until("the limit", () => sent >= 4);
   assertEquals(

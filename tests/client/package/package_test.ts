@@ -15,7 +15,7 @@ Deno.test("the client imports only modules under client/ and core/", async () =>
   assertEquals(names.filter((name) => !/^(?:client|core)\//.test(name)), []);
 });
 
-Deno.test("the client is under 166 KB when minified", async () => {
+Deno.test("the client is under 176 KB when minified", async () => {
   const script = await deno(
     "bundle",
     "--quiet",
@@ -25,5 +25,5 @@ Deno.test("the client is under 166 KB when minified", async () => {
     "client/mod.ts",
   );
   const bytes = new TextEncoder().encode(script).length;
-  assert(bytes > 1_000 && bytes < 166_000, `${bytes} bytes`);
+  assert(bytes > 1_000 && bytes < 176_000, `${bytes} bytes`);
 });

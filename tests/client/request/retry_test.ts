@@ -154,7 +154,7 @@ Deno.test("backoffMs grows exponentially up to one second, with full jitter", ()
 });
 
 Deno.test("hedgeDelayMsOf is at least one second, and is capped for long or infinite timeouts", () => {
-  assertEquals([400, 2_000, 9_000, 3_600_000, Infinity].map(hedgeDelayMsOf), [
+  assertEquals([400, 2_000, 9_000, 3_600_000, Infinity].map((ms) => hedgeDelayMsOf(ms)), [
     1_000,
     1_000,
     3_000,

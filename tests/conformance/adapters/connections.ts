@@ -3,8 +3,10 @@
 import { context, propagation } from "@opentelemetry/api";
 import type { ConnectOptions, SocketLike, TokenSource } from "@raftkv/client";
 import { denoSocketOpener } from "@raftkv/client/runtime";
+import { ApiError } from "@raftkv/core/api";
 import { RaftKV } from "@raftkv/embed";
 import type { RunningNode, StoreNode } from "@raftkv/server";
+import type { StoreService } from "../../../server/service/services.ts";
 import { channelTo, PortCarrier } from "../../support/harness/member_channel.ts";
 import { type NodeOptions, TIMEOUT_MS, type Wire } from "../transport.ts";
 
@@ -78,18 +80,18 @@ export function memberOptions(
 
 /** Intercepts both paths from an embedded client to its node: direct calls, and the Hono app. */
 export function interceptInProcess(node: RunningNode, wire: Wire): void {
-  const { api } = node as StoreNode;
-  const sendDirect = api.sendDirect!;
-  const interceptedSend: typeof sendDirect = async (request, options) => {
-    const response = await sendDirect(request, options);
-    const isWrite = request.op === "put" || request.op === "atomicWrite";
-    if (response === null || !isWrite || !takeLoss(wire)) return response;
-    // Without a connection, a result is lost if the leader changes before the node has learnt it.
-    const message = "The test has dropped the result.";
-    const content = { code: "leadership_lost", message, retryable: true, outcome: "unknown" };
-    return { ...response, content } as typeof response;
-  };
-  Object.assign(api, { sendDirect: interceptedSend });
+  const service = (node as StoreNode).service as unknown as StoreService;
+  const { proposeThen } = service;
+  const intercepted: typeof proposeThen = (command, options, { resolve, reject }) =>
+    proposeThen(command, options, {
+      // Without a connection, a result is lost if the leader changes before the node has learnt it.
+      resolve: (result, served) =>
+        result.kind === "committed" && takeLoss(wire)
+          ? reject(new ApiError("leadership_lost"))
+          : resolve(result, served),
+      reject,
+    });
+  Object.assign(service, { proposeThen: intercepted });
   const fetch = node.fetch.bind(node);
   node.fetch = async (request) => {
     if (KEY_PATH.test(request.url)) wire.honoCalls++;

@@ -4,7 +4,6 @@ import { MESSAGE_RESULT_BYTES_MAX, WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/c
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { KV_LIMITS } from "../../../client/denokv/refusal.ts";
-import { ORDERED_WRITE_BYTES_MAX } from "../../../server/node/direct_calls.ts";
 import type { Client, Transport } from "../transport.ts";
 import {
   interceptInProcess,
@@ -28,7 +27,7 @@ export const DENO_KV_HTTP: Transport = {
   ...DENO_KV,
   name: "Deno KV, HTTP",
   isInProcess: false,
-  exceptions: { writeOrder: REASONS.remoteDenoKv },
+  exceptions: {},
   pathOf: (call) => ({ routes: [call === "get" ? HTTP_READ : HTTP_WRITE] }),
   open: remote("HTTP"),
 };
@@ -37,7 +36,7 @@ export const DENO_KV_WEBSOCKET: Transport = {
   ...DENO_KV,
   name: "Deno KV, WebSocket",
   isInProcess: false,
-  exceptions: { writeOrder: REASONS.remoteDenoKv, joinsTrace: REASONS.noTraceOnSocket },
+  exceptions: { joinsTrace: REASONS.noTraceOnSocket },
   pathOf(call, valueBytes) {
     if (call !== "get") {
       return {
@@ -55,14 +54,7 @@ export const DENO_KV_IN_PROCESS: Transport = {
   name: "Deno KV, in process",
   isInProcess: true,
   exceptions: { separatesTraces: REASONS.notRemote },
-  mayHedge: true,
-  pathOf(call, valueBytes) {
-    if (call !== "get") {
-      return { routes: [HTTP_WRITE], usesHono: valueBytes > ORDERED_WRITE_BYTES_MAX };
-    }
-    const usesHono = valueBytes > MESSAGE_RESULT_BYTES_MAX;
-    return { routes: usesHono ? [HTTP_READ, HTTP_READ] : [HTTP_READ], usesHono };
-  },
+  pathOf: (call) => ({ routes: [call === "get" ? HTTP_READ : HTTP_WRITE] }),
   async open(options, owned) {
     const kv = owned.use(await RaftKV.openKv(options));
     const wire = newWire();

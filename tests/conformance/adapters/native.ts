@@ -3,7 +3,6 @@
 import { connect, type Kv } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { RaftKV } from "@raftkv/embed";
-import { ORDERED_WRITE_BYTES_MAX } from "../../../server/node/direct_calls.ts";
 import { MARGIN_BYTES } from "../sizes.ts";
 import type { Client, Transport } from "../transport.ts";
 import {
@@ -30,7 +29,7 @@ export const NATIVE_HTTP: Transport = {
   ...NATIVE,
   name: "Native, HTTP",
   isInProcess: false,
-  exceptions: { writeOrder: REASONS.separateConnections },
+  exceptions: {},
   pathOf: (call) => ({ routes: [HTTP_ROUTES[call]] }),
   open: remote("HTTP"),
 };
@@ -54,10 +53,7 @@ export const NATIVE_IN_PROCESS: Transport = {
   name: "Native, in process",
   isInProcess: true,
   exceptions: { separatesTraces: REASONS.notRemote },
-  pathOf: (call, valueBytes) => ({
-    routes: [HTTP_ROUTES[call]],
-    usesHono: call === "put" && valueBytes > ORDERED_WRITE_BYTES_MAX,
-  }),
+  pathOf: (call) => ({ routes: [HTTP_ROUTES[call]] }),
   async open(options, owned) {
     const kv = owned.use(await RaftKV.open(options));
     const wire = newWire();

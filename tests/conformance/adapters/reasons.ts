@@ -2,7 +2,6 @@
 
 export const REASONS = {
   separateConnections: "fetch sends concurrent requests on separate connections",
-  remoteDenoKv: "remote Deno KV promises no order",
   noRequestIds: "etcd's API has no idempotency keys, so a repeated write is applied again",
   noTraceOnSocket: "a WebSocket message carries no trace context",
   notRemote: "an in-process call belongs to the trace of the app",

@@ -12,7 +12,7 @@ export async function checkMetrics(stage: Stage): Promise<void> {
   let before = await countsOf(stage);
   const assertCounted = async (
     call: () => Promise<unknown>,
-    { routes, usesHono = false, status, what }: Path & { status: number; what: string },
+    { routes, status, what }: Path & { status: number; what: string },
   ) => {
     const { honoCalls } = wire;
     await outcomeOf(call());
@@ -22,7 +22,7 @@ export async function checkMetrics(stage: Stage): Promise<void> {
     );
     before = after;
     const expected = routes.map((route) => `${route} ${status}`);
-    assertEquals(wire.honoCalls > honoCalls, usesHono, `Whether ${what} has used the Hono app`);
+    assertEquals(wire.honoCalls, honoCalls, `${what} has used the Hono app`);
     if (transport.mayHedge) {
       const matching = counted.filter((series) => expected.includes(series));
       assert(matching.length >= expected.length, `${what} has counted as [${counted}]`);

@@ -1,7 +1,7 @@
 // Retries and the order of writes.
 
 import { assertEquals } from "@std/assert";
-import { SIZES, SMALL_BYTES, valueOf } from "../sizes.ts";
+import { SMALL_BYTES, valueOf } from "../sizes.ts";
 import type { Stage } from "../stage.ts";
 
 /** The client repeats a write whose response is lost, and the key changes once. */
@@ -16,15 +16,12 @@ export async function checkExactlyOnce(stage: Stage): Promise<void> {
   }
 }
 
-/**
- * Small writes that start right after a larger one take effect after it. The transport's further sizes
- * are left out: such a write leaves the WebSocket, and with it the order.
- */
-export async function checkWriteOrder({ client }: Stage): Promise<void> {
+/** Small writes that start right after a larger one to the same key take effect after it. */
+export async function checkWriteOrder({ client, sizes }: Stage): Promise<void> {
   const last = valueOf(SMALL_BYTES, "l");
   // This write opens the connection and the session.
   await client.put("own/ordered", last);
-  for (const size of SIZES) {
+  for (const size of sizes) {
     const key = `own/ordered-${size}`;
     await Promise.all([client.put(key, valueOf(size)), client.delete(key)]);
     assertEquals((await client.get(key))?.length, undefined, `A delete overtook ${size} bytes`);

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { connect, type Kv, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import type { NodeEvent, StoreNode } from "@raftkv/server";
+import type { NodeEvent } from "@raftkv/server";
 import { EMBEDDED_BUSY_MS_MAX, EventLoopYielder } from "../../../server/flow/yield_timer.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
@@ -38,7 +38,11 @@ const CALLS: readonly ((kv: Kv) => Promise<unknown>)[] = [
   (kv) => kv.put("a", 2, { lease: 7n as never }),
   (kv) => kv.put("large", "\n".repeat(500_000)),
   (kv) => kv.put("larger", "x".repeat(1_100_000)),
+  (kv) => kv.put("longer", "\u0001".repeat(300_000)),
+  (kv) => kv.put("half", "\ud83d"),
+  (kv) => kv.put("bytes", Uint8Array.of(1, 255)),
   (kv) => kv.get("large"),
+  (kv) => kv.get("half"),
   (kv) => kv.get("none"),
   (kv) => kv.get("a", { revision: 999 }),
   (kv) => kv.increment("a"),
@@ -128,30 +132,4 @@ Deno.test("EventLoopYielder pauses a caller only if it has stayed busy without y
   later.splice(0).forEach((callback) => callback());
   await breaks.pending;
   assertEquals(breaks.pending, null);
-});
-
-Deno.test("a direct call may have 64 KiB only if it is the first write in its handle's queue", async () => {
-  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
-  const { sendDirect } = (kv.node as StoreNode).api;
-  const common = { token: undefined, store: {} };
-  const put = (bytes: number) => {
-    const body = '{"value":1}'.padEnd(bytes);
-    return { ...common, op: "put", fields: { key: "a" }, body } as const;
-  };
-  // The node takes this message, and then reports that it is invalid.
-  const atomicWrite = (bytes: number) => {
-    const fields = { database: "default", message: new Uint8Array(bytes) };
-    return { ...common, op: "atomicWrite", fields, body: undefined } as const;
-  };
-  const limits = [
-    [put, false, 16_384],
-    [put, true, 65_536],
-    [atomicWrite, false, 32_768],
-    [atomicWrite, true, 65_536],
-  ] as const;
-  for (const [callOf, isOrdered, bytesMax] of limits) {
-    const isTaken = async (bytes: number) =>
-      await sendDirect!(callOf(bytes), { isOrdered }) !== null;
-    assertEquals([await isTaken(bytesMax), await isTaken(bytesMax + 1)], [true, false]);
-  }
 });

@@ -6,12 +6,14 @@ import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
 import * as fc from "fast-check";
 import * as z from "zod";
 import { connect, type Kv, put, remove, removeAll, when } from "@raftkv/client";
+import type { DirectResponse } from "@raftkv/core/api";
 import type { DenoKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import type { RunningNode, StoreNode } from "@raftkv/server";
+import { SESSION_WINDOW } from "../../../client/request/write_session.ts";
 import { systemTimers } from "../../../client/time/timers.ts";
-import { inProcessClientOptions } from "../../../server/embed/in_process_transport.ts";
-import type { FlagRewriter } from "../../../server/embed/wording.ts";
+import { OwnNode } from "../../../server/embed/in_process_transport.ts";
+import { FlagRewriter } from "../../../server/embed/wording.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
 import { Members } from "./member/members.ts";
@@ -178,7 +180,7 @@ Deno.test("concurrent writes all complete in call order if the client's session 
     discover: false,
     timeoutMs: 60_000,
     timers: { ...systemTimers, dateMs: () => Date.now() + skippedMs },
-    ...inProcessClientOptions(store.node as StoreNode, {} as FlagRewriter),
+    ...new OwnNode(store.node as StoreNode, new FlagRewriter(new Map())).clientOptions(),
   });
   await kv.put("key", "first");
   const writes = Array.from({ length: 200 }, (_, at) => kv.put("key", at));
@@ -195,13 +197,13 @@ function handleOf(node: RunningNode, time: VirtualTime): Kv {
     discover: false,
     timers: time,
     timeoutMs: PATIENT.timeoutMs,
-    ...inProcessClientOptions(node as StoreNode, {} as FlagRewriter, time),
+    ...new OwnNode(node as StoreNode, new FlagRewriter(new Map())).clientOptions(),
   });
 }
 
-/** Delays the next call that takes one of the two ways into a node. `ended` resolves when it has returned. */
-function holdNextCall(node: RunningNode, way: "sendDirect" | "fetch") {
-  const target = way === "fetch" ? node : (node as StoreNode).api;
+/** Delays a node's next proposal or HTTP request. `ended` resolves when that call has returned. */
+function holdNextCall(node: RunningNode, way: "proposeThen" | "fetch") {
+  const target = way === "fetch" ? node : (node as StoreNode).service;
   const original = Reflect.get(target, way).bind(target);
   const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const ended = Promise.withResolvers<unknown>();
@@ -214,14 +216,14 @@ function holdNextCall(node: RunningNode, way: "sendDirect" | "fetch") {
   return { arrived: arrived.promise, release: released.resolve, ended: ended.promise };
 }
 
-for (const [way, bytes] of [["sendDirect", 40_000], ["fetch", 300_000]] as const) {
+for (const bytes of [40_000, 300_000]) {
   for (const ending of ["is aborted", "times out"]) {
     Deno.test(`a put of ${bytes} bytes that ${ending} inside the node rejects at once, and does not overwrite the next`, async () => {
       await using store = await RaftKV.open(PATIENT);
       const time = new VirtualTime();
       await using kv = handleOf(store.node, time);
       await kv.put("draft", "first");
-      const { arrived, release, ended } = holdNextCall(store.node, way);
+      const { arrived, release, ended } = holdNextCall(store.node, "proposeThen");
       const caller = new AbortController();
       // The client would try again after a longer time.
       const options = ending === "times out" ? { timeoutMs: 1 } : { signal: caller.signal };
@@ -282,20 +284,48 @@ Deno.test("a burst of writes waits once for a watch that does not start, not onc
   assertObjectMatch({ ...(await time.run(event)).value }, { entry: { value: 1 } });
 });
 
-Deno.test("a queued small write that is aborted before its turn is never sent to the node", async () => {
+Deno.test("a write that is aborted while it waits for a sequence number is never sent to the node", async () => {
   await using kv = await RaftKV.open(PATIENT);
   await kv.put("key", "first");
-  const { arrived, release } = holdNextCall(kv.node, "sendDirect");
+  const { arrived, release } = holdNextCall(kv.node, "proposeThen");
   const caller = new AbortController();
-  const held = kv.put("key", "held");
+  const held = Array.from({ length: SESSION_WINDOW }, () => kv.put("key", "held"));
   const aborted = kv.put("key", "aborted", { signal: caller.signal });
   await arrived;
   await new Promise((resolve) => setImmediate(resolve));
   caller.abort(new Error("Enough"));
   await assertRejects(() => aborted, Error, "Enough");
   release();
-  await Promise.all([held, kv.put("other", 1)]);
+  await Promise.all([...held, kv.put("other", 1)]);
   assertEquals((await kv.get("key"))?.value, "held");
+});
+
+Deno.test("a write that waits in the node for its whole timeout is refused, and never applied", async () => {
+  await using kv = await RaftKV.open(PATIENT);
+  const send = (kv.node as StoreNode).api.openSession!();
+  const put = (key: string, timeout: number) =>
+    new Promise<DirectResponse>((resolve) =>
+      send({ op: "put", fields: { key, value: 1, timeout, idempotencyKey: key } }, resolve)
+    );
+  const { release } = holdNextCall(kv.node, "proposeThen");
+  const [held, late, patient] = [put("held", 60_000), put("late", 1), put("patient", 60_000)];
+  assertObjectMatch((await late).error!, { code: "overloaded", outcome: "not_applied" });
+  release();
+  await Promise.all([held, patient]);
+  assertEquals((await kv.listPage()).items.map(({ key }) => key), ["held", "patient"]);
+});
+
+Deno.test("a renewal, a revocation and a read do not wait for a write that hangs in the node", async () => {
+  await using kv = await RaftKV.open(PATIENT);
+  const lease = await kv.lease({ ttl: 600 });
+  const { arrived, release } = holdNextCall(kv.node, "proposeThen");
+  const held = kv.put("key", "held");
+  await arrived;
+  await using adopted = await kv.adoptLease(lease.id);
+  await lease.revoke();
+  assertEquals([await kv.leaseTime(adopted.id), await kv.get("key")], [null, null]);
+  release();
+  await held;
 });
 
 Deno.test("a delete does not overtake a set that reads a Blob", async () => {

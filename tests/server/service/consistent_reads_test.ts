@@ -30,6 +30,7 @@ class Desk {
     isStopping: () => this.isStopping,
     isStateLost: () => this.isStateLost,
     hasState: () => this.hasState,
+    idleSoleLeaderTerm: () => null,
     awaitState: () => this.state.promise,
     host: hostWithClock({ nowMs: () => this.nowMs }),
     readIndex: (mode, _options, settle) => this.asked.push({ mode, settle }),

@@ -1,7 +1,7 @@
 // Programs in the processes of their nodes, whose calls take no connection.
 
-import { assertEquals, assertGreaterOrEqual, assertLess } from "@std/assert";
-import { connect } from "@raftkv/client";
+import { assertEquals, assertGreaterOrEqual, assertLess, assertRejects } from "@std/assert";
+import { connect, KvError } from "@raftkv/client";
 import { directChannel } from "@raftkv/client/direct";
 import { type KvU64, openKv } from "@raftkv/denokv";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
@@ -10,7 +10,6 @@ import { embeddedOptionsOf, OWN_NODE_TRANSPORTS, withThreeNodes } from "./three_
 
 const ROUNDS = 20;
 const ROUND_TRIP_MS = 20;
-/** The node delivers a response with this value in a later turn. */
 const LONG_VALUE = "x".repeat(5_000);
 
 Deno.test(
@@ -24,13 +23,15 @@ Deno.test(
       const followers = [...site.members].filter((member) => member !== leader);
       const programs = await Promise.all(followers.map(async ({ run, url }) => {
         const program = { ...operator.programFor([url]), process: run!.process, timeoutMs: 20_000 };
-        const direct = directChannel(async (request) => {
-          const response = await run!.node!.api.sendDirect!(request);
-          if (response !== null) served++;
-          return response;
-        });
-        const options = { ...connectOptionsOf(program), direct };
-        const [kv, database] = [connect(options), await openKv(options)];
+        const optionsOfHandle = () => {
+          const send = run!.node!.api.openSession!();
+          const direct = directChannel((request, respond) => {
+            served++;
+            send(request, respond);
+          });
+          return { ...connectOptionsOf(program), direct };
+        };
+        const [kv, database] = [connect(optionsOfHandle()), await openKv(optionsOfHandle())];
         const counts = async () => [
           Number((await kv.get("n"))!.value),
           Number((await database.get<KvU64>(["n"])).value!.value),
@@ -130,4 +131,42 @@ Deno.test(
         while ((await watch.read()).value![0].value?.value !== BigInt(round));
       }
     }),
+);
+
+Deno.test(
+  "a leader that is cut off serves no read, even right after one that a quorum has confirmed",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const leader = site.leader!;
+      const kv = connect(embeddedOptionsOf(leader, operator));
+      await kv.put("a", 1);
+      const followers = [...site.members].filter((member) => member !== leader);
+      for (const _ of [1, 2]) {
+        await kv.get("a");
+        for (const { run } of followers) run!.process.pause(true);
+        await assertRejects(() => kv.get("a", { timeoutMs: 300 }), KvError);
+        for (const { run } of followers) run!.process.pause(false);
+        await site.world.sleep(300);
+      }
+    }),
+);
+
+Deno.test(
+  "a watch on a follower sees the writes of a busy leader without the delay of deferred commits",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const options = embeddedOptionsOf(site.leader!, operator);
+      const writer = connect(options);
+      const watches = [...site.members].filter((each) => each !== site.leader).map((each) =>
+        connect(embeddedOptionsOf(each, operator)).watch({ key: "a", revision: 1 })
+      );
+      await writer.put("first", 1);
+      const startMs = options.timers!.nowMs();
+      for (let round = 0; round < 100; round++) {
+        await Promise.all([writer.put("a", round), ...watches.map((watch) => watch.next())]);
+      }
+      assertLess((options.timers!.nowMs() - startMs) / 100, 3);
+    }, { latencyMs: 0.1, syncMs: 0.2 }),
 );

@@ -1,7 +1,7 @@
 // A cluster of real nodes in virtual time, without random faults.
 
 import { assertEquals } from "@std/assert";
-import { inProcessClientOptions } from "../../../server/embed/in_process_transport.ts";
+import { OwnNode } from "../../../server/embed/in_process_transport.ts";
 import { FlagRewriter } from "../../../server/embed/wording.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import type { Plan } from "../../../sim/nodes/plan.ts";
@@ -68,7 +68,7 @@ export function embeddedOptionsOf(
     };
   };
   const transport = way === "member"
-    ? channelTo(run!.node!, { toNode: carry, toApp: carry }, timers).clientOptions()
-    : inProcessClientOptions(run!.node!, new FlagRewriter(new Map()), timers);
+    ? channelTo(run!.node!, { toNode: carry, toApp: carry }).clientOptions()
+    : new OwnNode(run!.node!, new FlagRewriter(new Map())).clientOptions();
   return { ...options, discover: false, ...transport };
 }

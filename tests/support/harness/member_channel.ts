@@ -1,11 +1,11 @@
 // Both ends of a member's channel on one thread, so that a test can also reach into the node.
 
-import type { Timers } from "@raftkv/client";
 import type { RunningNode, StoreNode } from "@raftkv/server";
 import { AppEnd } from "../../../server/embed/channel/app_end.ts";
 import { batching } from "../../../server/embed/channel/batching.ts";
 import type { MessageToApp, MessageToNode } from "../../../server/embed/channel/messages.ts";
 import { NodeEnd } from "../../../server/embed/channel/node_end.ts";
+import { OwnNode } from "../../../server/embed/in_process_transport.ts";
 import { FlagRewriter } from "../../../server/embed/wording.ts";
 
 /** Carries the messages of each direction to the function that it is given. */
@@ -15,13 +15,12 @@ export interface Carrier {
 }
 
 /** Returns the app's end of a channel to a node. */
-export function channelTo(node: RunningNode, carrier: Carrier, timers?: Timers): AppEnd {
-  const app = new AppEnd(carrier.toNode((messages) => served.receive(messages)), timers);
-  const served: NodeEnd = new NodeEnd(node as StoreNode, {
-    wording: new FlagRewriter(new Map()),
-    send: carrier.toApp((messages) => app.receive(messages)),
-    ...timers && { timers },
-  });
+export function channelTo(node: RunningNode, carrier: Carrier): AppEnd {
+  const app = new AppEnd(carrier.toNode((messages) => served.receive(messages)));
+  const served: NodeEnd = new NodeEnd(
+    new OwnNode(node as StoreNode, new FlagRewriter(new Map())),
+    carrier.toApp((messages) => app.receive(messages)),
+  );
   return app;
 }
 

@@ -36,6 +36,7 @@ export class SimulatedReads {
       isStopping: () => false,
       isStateLost: () => node.disk.isStateLost,
       hasState: () => node.replica?.hasState === true,
+      idleSoleLeaderTerm: () => null,
       awaitState: () => Promise.reject(new ApiError("no_leader")),
       host: hostWithClock({ nowMs: () => node.clock.monotonicMs }),
       readIndex: (mode, { timeoutMs }, { resolve, reject }) => {

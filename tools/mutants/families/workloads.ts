@@ -84,8 +84,8 @@ export const WORKLOADS: readonly Mutant[] = [
     row: "own 299",
     bug: "a client retries a write without its idempotency key",
     file: "client/request/attempts.ts",
-    anchor: "operation: slot === undefined",
-    replacement: "operation: slot === undefined || this.#count > 1",
+    anchor: "idempotencyKey: slot?.key(),",
+    replacement: "idempotencyKey: this.#count > 1 ? undefined : slot?.key(),",
     killer: nodeSeeds(["I22"], { ...THREE, only: ["last-word", "reset"] }),
   },
   {

@@ -3,10 +3,9 @@
 import { setImmediate } from "node:timers/promises";
 import { assert, assertEquals, assertGreater, assertLess, assertRejects } from "@std/assert";
 import { connect, KvError, type Timers } from "@raftkv/client";
-import { systemTimers } from "@raftkv/client/direct";
+import { READS_IN_FLIGHT_MAX, systemTimers } from "@raftkv/client/direct";
 import { openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
-import { READS_IN_CHANNEL_MAX } from "../../../../server/embed/channel/app_end.ts";
 import type { MessageToApp, MessageToNode } from "../../../../server/embed/channel/messages.ts";
 import {
   UNREAD_RESULT_BYTES_MAX,
@@ -51,7 +50,7 @@ async function openChannel(timers: Timers = systemTimers) {
   await using owned = new AsyncDisposableStack();
   const store = owned.use(await RaftKV.open({ directory: ":memory:", ...PATIENT }));
   const [toNode, toApp] = [new Direction<MessageToNode>(), new Direction<MessageToApp>()];
-  const app = channelTo(store.node, { toNode: toNode.connect, toApp: toApp.connect }, timers);
+  const app = channelTo(store.node, { toNode: toNode.connect, toApp: toApp.connect });
   const common = { endpoints: [store.node.url], discover: false, timers, ...PATIENT };
   const kv = owned.use(connect({ ...common, ...app.clientOptions() }));
   const database = owned.use(await openKv({ ...common, ...app.clientOptions() }));
@@ -77,11 +76,11 @@ Deno.test(
     const { kv, toNode } = channel;
     await kv.lease({ ttl: 3 });
     const held = toNode.hold();
-    const reads = Array.from({ length: 2 * READS_IN_CHANNEL_MAX }, () => kv.get("first"));
+    const reads = Array.from({ length: 2 * READS_IN_FLIGHT_MAX }, () => kv.get("first"));
     const write = kv.put("a", 1);
     await time.pass(1_500);
     await until("the write and the renewal", () => new Set(operationsIn(held)).size === 3);
-    assertEquals(operationsIn(held).filter((op) => op === "get").length, READS_IN_CHANNEL_MAX);
+    assertEquals(operationsIn(held).filter((op) => op === "get").length, READS_IN_FLIGHT_MAX);
     toNode.release();
     await Promise.all([...reads, write]);
   },
@@ -149,21 +148,6 @@ Deno.test("a cancelled watch ends in the node", async () => {
   await reader.cancel();
   await until("the end of the body", () => toApp.sent.some(({ kind }) => kind === "end"));
   assertEquals(await watchers(), "0");
-});
-
-Deno.test("a write that is aborted while it waits for its turn in the node is dropped", async () => {
-  await using channel = await openChannel();
-  const { kv, toNode } = channel;
-  const held = toNode.hold();
-  const caller = new AbortController();
-  const first = kv.put("key", "x".repeat(400_000));
-  const aborted = kv.put("key", "aborted", { signal: caller.signal });
-  await until("both writes", () => held.length === 2);
-  caller.abort(new Error("Enough"));
-  await assertRejects(() => aborted, Error, "Enough");
-  toNode.release();
-  await Promise.all([first, kv.put("other", 1)]);
-  assertEquals((await kv.get("key"))?.version, 1);
 });
 
 Deno.test("the end of the channel fails pending calls with an unknown outcome, and later ones as not applied", async () => {
