@@ -34,6 +34,24 @@ for (const endpoints of [1, 3]) {
   });
 }
 
+Deno.test("calls on a dropped WebSocket wait for its successor, although HTTP responds sooner", async () => {
+  // HTTP may respond once more on a connection that is dropped too. If the review of the socket comes
+  // late, a call is overdue before the new dial has begun.
+  for (const busyMs of [10, 30, 250, 499]) {
+    await using link = await openLink();
+    const { network, network: { time, routes } } = link;
+    network.set({ responseMs: busyMs });
+    const lastAnswered = link.read();
+    await time.pass(busyMs - 5);
+    const beforeDrop = link.read();
+    await time.run(lastAnswered);
+    network.forget(routes[0]!);
+    network.set({ responseMs: 1 });
+    await time.run(Promise.all([beforeDrop, link.read()]));
+    assertEquals([network.sockets, link.sent.http], [2, 0], `after ${busyMs} ms`);
+  }
+});
+
 Deno.test("a socket is replaced each time that it is dropped", async () => {
   await using link = await openLink();
   const { network } = link;

@@ -1,6 +1,6 @@
 // Bugs in what a program is told by its client: locks, leases, conditions and watches.
 
-import type { Exempt, Mutant } from "../mutant.ts";
+import { type Exempt, type Mutant, namedTest } from "../mutant.ts";
 
 const OUTAGE = "client/lease/outage_test.ts";
 
@@ -59,8 +59,8 @@ export const CLIENT: readonly Mutant[] = [
     row: "C4",
     bug: "a write overtakes the watch that was asked for before it",
     file: "client/request/requester.ts",
-    anchor: "    if (this.#holds.size > 0) {",
-    replacement: "    if (this.#holds.size > 1_000) {",
+    anchor: "return this.#holds.size > 0 &&",
+    replacement: "return this.#holds.size > 1_000 &&",
     killer: {
       harness: "test",
       file: "client/watch/watch_test.ts",
@@ -107,8 +107,8 @@ export const CLIENT: readonly Mutant[] = [
     row: "own 261",
     bug: "a client sends a change over the socket of another store",
     file: "client/connection/socket_channel.ts",
-    anchor: "isOtherStore(store, subchannel.from)",
-    replacement: "isOtherStore(store, {})",
+    anchor: "isOtherStore(attempt.store ?? {}, subchannel.from)",
+    replacement: "isOtherStore(attempt.store ?? {}, {})",
     killer: {
       harness: "test",
       file: "client/nodes/stores_test.ts",
@@ -119,8 +119,8 @@ export const CLIENT: readonly Mutant[] = [
     row: "own 262",
     bug: "a client takes its session into the next store",
     file: "client/request/requester.ts",
-    anchor: "ticket.generation !== endpoints.stores.generation",
-    replacement: "ticket.generation > endpoints.stores.generation",
+    anchor: "session!.generation !== this",
+    replacement: "session!.generation > this",
     killer: {
       harness: "test",
       file: "client/nodes/stores_test.ts",
@@ -174,6 +174,66 @@ export const CLIENT: readonly Mutant[] = [
       file: "cli/commands/health/splits_test.ts",
       name: "health does not count a deposed leader as a second leader",
     },
+  },
+  {
+    row: "own 685",
+    bug: "a write overtakes an earlier one to its key on another connection",
+    file: "client/request/write_session.ts",
+    anchor: "write.keys.conflictsWith(earlier.keys)",
+    replacement: "write.keys.conflictsWith(earlier.keys) && false",
+    killer: namedTest(
+      "sim/nodes/write_order_test.ts",
+      "over HTTP, writes of one key keep their order",
+    ),
+  },
+  {
+    row: "own 686",
+    bug: "a session starts a write before the one ahead of it is queued",
+    file: "server/session/write_turns.ts",
+    anchor: "if (this.#current === null && this.#waiting.length === 0) {",
+    replacement: "if (this.#waiting.length === 0) {",
+    killer: namedTest(
+      "sim/nodes/write_order_test.ts",
+      "over WebSocket, writes of one key keep their order",
+    ),
+  },
+  {
+    row: "own 687",
+    bug: "the retry loop forgets the attempt that it takes over",
+    file: "client/request/call_sender.ts",
+    anchor: ".run(first);",
+    replacement: ".run(null);",
+    killer: namedTest(
+      "client/request/short_way_test.ts",
+      "a write whose socket falls silent goes on",
+    ),
+  },
+  {
+    row: "own 688",
+    bug: "a call on a dropped socket moves to HTTP before the new dial",
+    file: "client/connection/channel.ts",
+    anchor: "needs.repeatsMs !== undefined && sockets?.willRedial",
+    replacement: "needs.repeatsMs === -1 && sockets?.willRedial",
+    killer: namedTest(
+      "client/denokv/dropped_socket_test.ts",
+      "calls on a dropped WebSocket wait for its successor",
+    ),
+  },
+  {
+    row: "own 689",
+    bug: "a leader with followers serves a read without a read index",
+    file: "server/node/store_service.ts",
+    anchor: "replica.members.length === 1 && replica.role",
+    replacement: "replica.members.length >= 1 && replica.role",
+    killer: namedTest("sim/nodes/embedded_test.ts", "a leader that is cut off serves no read"),
+  },
+  {
+    row: "own 690",
+    bug: "a follower's watches wait for deferred commits",
+    file: "server/node/store_service.ts",
+    anchor: "    if (nowMs < nextMs) return;",
+    replacement: "    if (nowMs >= 0) return;",
+    killer: namedTest("sim/nodes/embedded_test.ts", "a watch on a follower sees"),
   },
 ];
 
