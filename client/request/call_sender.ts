@@ -17,7 +17,7 @@ import {
 import type { CallRecord } from "./call_table.ts";
 import { errorOfFinalFailure } from "./failed_attempts.ts";
 import { checkResultStoreAndShape } from "./open_attempt.ts";
-import { hedgeDelayMsOf } from "./retry.ts";
+import { hedgeDelayMsOf, overdueDelayMsOf } from "./retry.ts";
 
 /** The parts of a client that send its calls. */
 export interface CallSenderContext extends RetryLoopContext {
@@ -46,8 +46,7 @@ export class CallSender {
   /** Returns the route on which a call can leave now; null if there is none. */
   routeOf(call: Call<unknown>): Route | null {
     const { links, endpoints, token } = this.#context;
-    // An administrative call cannot be repeated, so its connection is checked first.
-    if (call.kind === "admin" || token?.isPending) return null;
+    if (token?.isPending) return null;
     const endpoint = this.#routes.endpointOf(call.prefer);
     const link = endpoint === null ? null : links.linkTo(endpoint, call);
     return link === null || isOtherStore(endpoints.stores.current, link.from)
@@ -70,7 +69,8 @@ export class CallSender {
     }, timers.nowMs());
     if (!link.start(sent)) return null;
     const delayMs = hedgeDelayMsOf(record.deadlineMs - sent.sentMs, call.renewsTtlMs);
-    const hedgeMs = sent.sentMs + Math.min(delayMs, attemptStepMs);
+    const overdueAfterMs = overdueDelayMsOf(call.kind, Math.min(delayMs, attemptStepMs));
+    const hedgeMs = sent.sentMs + overdueAfterMs;
     return { endpoint, sent, token: token?.current, hedgeMs };
   }
 

@@ -106,6 +106,11 @@ export function hedgeDelayMsOf(remainingMs: number, renewsTtlMs = Infinity): num
   );
 }
 
+/** Returns how long an attempt may take. An administrative one is never hedged, and only given up. */
+export function overdueDelayMsOf(request: RequestKind | undefined, hedgeDelayMs: number): number {
+  return request === "admin" ? LIVE_NODE_RESPONSE_MS_MAX : hedgeDelayMs;
+}
+
 function retryKindIgnoringTimeOf(input: RetryInput): "retry" | "retry_in_new_session" | "final" {
   const { failure, request, mayBeApplied } = input;
   // Only the last copy of a resent request counts here. If that was refused, another attempt is no

@@ -42,6 +42,8 @@ export interface OperationRequest {
   /** The name of the operation. */
   readonly op: OperationName;
   readonly fields: OperationFields;
+  /** The kind of a request without a sequence number; a read if not given. */
+  readonly kind?: "idempotent_write" | "admin";
   /** The request of an operation of KV Connect. */
   readonly message?: Uint8Array | UnencodedMessage;
   /**
@@ -72,8 +74,6 @@ export type NodePreference = "leader" | "any";
 export interface Call<T> extends OperationRequest {
   readonly check: Check<T>;
   readonly prefer: NodePreference;
-  /** The kind of a request without a sequence number; a read if not given. */
-  readonly kind?: "idempotent_write" | "admin";
   /** Set if a write only keeps the place of this one, which is not complete yet. */
   readonly whole?: Promise<OperationRequest> | undefined;
   /** Returns the keys of a write of KV Connect whose order it keeps. */

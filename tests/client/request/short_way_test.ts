@@ -35,6 +35,16 @@ Deno.test("a burst of calls adds one timer, and the writes of one key leave toge
   await time.run(kv.close());
 });
 
+Deno.test("a write does not overtake an administrative call, which is never repeated", async () => {
+  const { network, time, kv, sent } = await warmClient();
+  network.silence(network.routes[0]!);
+  const revoking = assertRejects(() => kv.auth.revokeToken("tenant"), KvError);
+  const [error] = await time.run(Promise.all([revoking, kv.put("a", 1)]));
+  const ops = sent.map(({ op }) => op).filter((op) => op === "revokeToken" || op === "put");
+  assertEquals([ops, error.outcome], [["revokeToken", "put", "put"], "unknown"]);
+  await time.run(kv.close());
+});
+
 Deno.test("a write whose socket falls silent goes on with its idempotency key", async () => {
   const { network, time, kv, sent } = await warmClient();
   network.silence(network.routes[0]!);

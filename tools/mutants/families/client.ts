@@ -183,7 +183,7 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "write.keys.conflictsWith(earlier.keys) && false",
     killer: namedTest(
       "sim/nodes/write_order_test.ts",
-      "over HTTP, writes of one key keep their order",
+      "writes of one key keep their order",
     ),
   },
   {
@@ -194,7 +194,7 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "if (this.#waiting.length === 0) {",
     killer: namedTest(
       "sim/nodes/write_order_test.ts",
-      "over WebSocket, writes of one key keep their order",
+      "writes of one key keep their order",
     ),
   },
   {
