@@ -56,7 +56,7 @@ const HEDGE_DELAY_MS_MIN = 1_000;
 const NO_TIMEOUT_HEDGE_DELAY_MS = 5_000;
 
 /** The time within which any live node responds: the server's longest timeout, plus a margin. */
-export const LIVE_NODE_RESPONSE_MS_MAX: number = SERVER_TIMEOUT_MS_MAX +
+const LIVE_NODE_RESPONSE_MS_MAX: number = SERVER_TIMEOUT_MS_MAX +
   2 * NO_TIMEOUT_HEDGE_DELAY_MS;
 
 /** Decides the next step after a failed attempt. */
