@@ -75,12 +75,12 @@ export class ConsistentReads {
       if (this.#node.hasState() || wanted.isOfMembers === true) return serve();
       return void this.#node.awaitState(options).then(serve, callbacks.reject);
     }
-    if (options.explain !== true && this.#needsNoIndex()) {
+    const mode = consistency === "lease" ? "lease" : "linearizable";
+    if (mode === "linearizable" && options.explain !== true && this.#needsNoIndex()) {
       this.#freshAtMs = startMs;
       const served = () => ({ consistency: "linearizable" } as const);
       return this.#whenReached({ wanted, options, startMs }, callbacks, served);
     }
-    const mode = consistency === "lease" ? "lease" : "linearizable";
     this.#node.readIndex(mode, options, {
       resolve: (timings) => {
         this.#freshAtMs = Math.max(this.#freshAtMs, timings.askedAtMs);
