@@ -119,7 +119,14 @@ function baseBefore({ bases, pieces }: History, untilMs: number): Base | undefin
   const isBefore = ({ timeMs }: ChainPoint) => timeMs <= untilMs;
   if (bases.every(isBefore) && pieces.every(isBefore)) return bases.at(-1);
   // A clock that was behind may have given a later state an early date, so the closest date counts.
-  return bases.filter(isBefore).sort((a, b) => a.timeMs - b.timeMs).at(-1);
+  const earlier = bases.filter(isBefore);
+  let base = earlier.toSorted((a, b) => a.timeMs - b.timeMs).at(-1);
+  // Two members may back up the same revision, and the log may continue only the one with the earlier date.
+  for (const other of earlier) {
+    const end = chainFrom(base!, pieces).at(-1) ?? base!;
+    if (isBefore(end) && other.index > end.index && other.revision === end.revision) base = other;
+  }
+  return base;
 }
 
 function describeMoments(history: History): string {

@@ -4,6 +4,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { defineStateMachine } from "@raftkv/embed";
 import { type MachineNode, startMachine } from "@raftkv/server";
 import { outcomeOf } from "../../support/harness/in_process_cluster.ts";
+import { planRestore } from "../../../server/backups/restore_plan.ts";
 import { heavy } from "../../support/heavy.ts";
 import {
   contentsOf,
@@ -330,5 +331,19 @@ Deno.test(
     assertEquals((await lab.catalog(IN_DIRECTORY, store)).history.bases.length, 2);
     lab.one.clock.correct();
     assertEquals(await restored(lab, { ...IN_DIRECTORY, RESTORE: `${store}@${moment}` }), 2);
+  }),
+);
+
+Deno.test(
+  "of two backups of one revision, a moment begins with the one that the log continues",
+  inLab(async (lab) => {
+    const store = await lab.found([lab.one], IN_DIRECTORY);
+    const [moment] = await writePieces(lab, [2, 3]);
+    const { history } = await lab.catalog(IN_DIRECTORY, store);
+    const base = history.bases[0]!;
+    const lagging = { ...base, index: base.index - 1, timeMs: base.timeMs + 1 };
+    const pieces = history.pieces.filter(({ floor }) => floor >= base.index);
+    const plan = planRestore({ ...history, bases: [lagging, base], pieces }, Date.parse(moment!));
+    assertEquals([plan.base, plan.pieces[0]], [base, pieces[0]!]);
   }),
 );
