@@ -43,6 +43,9 @@ export const CORRUPT_DISK_PROCEDURE: Procedure = {
     const isRepairable = (harm === damageSnapshots && canFindPeersWithoutLog(machine)) ||
       names.length === 0;
     if (!isRepairable) machine.expectedErrors = ["CorruptLogError", "LostLogError"];
+    // With `--restore` still set, a node that cannot use its files moves them aside, and rejoins.
+    const { restore } = { ...job.site.flags, ...machine.flags };
+    if (!isRepairable && restore !== undefined) allowLossOfVote(job, machine);
     if (names.includes("incarnation")) {
       // Its peers identify it by that file, so they must now take it for another directory.
       allowLossOfVote(job, machine);

@@ -304,6 +304,10 @@ export class VirtualCluster {
   onStarted(machine: Machine, parts: ReplicaLoopParts): void {
     this.restore?.onStarted(machine, parts);
     this.states.follow(parts);
+    const mayMoveFilesAside = machine.past.ledger?.wasDamaged && machine.run!.config.restore;
+    if (mayMoveFilesAside && parts.replica.id !== machine.nodeId) {
+      machine.forgetData(this.store.revision);
+    }
     if (machine.nodeId === null && !this.store.awaits({ id: parts.replica.id, url: machine.url })) {
       machine.isStray = true;
       this.world.note(`${machine.name} is a stray`);
