@@ -222,7 +222,9 @@ export class SnapshotPolicy {
   #counted(logBytes: number): number {
     const neededBytes = FREE_TO_NEEDED_BYTES_RATIO_MIN * (this.#nextBytes + this.#bytesSince);
     const hasRoom = !this.isShortOfRoom && (this.#freeDiskBytes?.() ?? 0) > neededBytes;
-    return hasRoom ? logBytes - this.#discountBytes : logBytes;
+    // A start takes at most twice as long: it replays large entries twice as fast as it loads a snapshot.
+    const discountBytesMax = this.#distanceBytes(false) + 2 * (this.#newest?.sizeBytes ?? 0);
+    return hasRoom ? logBytes - Math.min(this.#discountBytes, discountBytesMax) : logBytes;
   }
 
   /**

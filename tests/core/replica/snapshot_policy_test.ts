@@ -175,8 +175,12 @@ Deno.test("each snapshot threshold is randomly lowered by up to a quarter, so no
 });
 
 /** Returns how many entries of a size make a snapshot due, at a distance of 1 MB. */
-function entriesUntilDue(payloadBytes: number, freeDiskBytes: () => number): number {
-  const policy = new SnapshotPolicy(1_000_000, null, late);
+function entriesUntilDue(
+  payloadBytes: number,
+  freeDiskBytes: () => number,
+  stateBytes = 1_300_000,
+): number {
+  const policy = new SnapshotPolicy(1_000_000, snapshot([0, 1], stateBytes), late);
   policy.fitTo({ freeDiskBytes });
   const entry = { ...entries(0, [1])[0]!, payload: new Uint8Array(payloadBytes) };
   for (let count = 1;; count++) {
@@ -194,5 +198,9 @@ Deno.test("large entries count for a quarter of the distance while the disk has 
 });
 
 Deno.test("a postponed snapshot is due as soon as the log takes a quarter of the free space", () => {
-  assertEquals(entriesUntilDue(100_000, () => 8_000_000), 20);
+  assertEquals(entriesUntilDue(100_000, () => 13_200_000), 20);
+});
+
+Deno.test("the log of a small state grows to at most twice the distance, so that a start stays short", () => {
+  assertEquals(entriesUntilDue(100_000, () => Infinity, 0), 20);
 });
