@@ -239,7 +239,8 @@ export class KvConnectClient implements AsyncDisposable {
     // The caller gets this error when the write's turn comes.
     whole?.catch(() => {});
     const call = whole === undefined ? callOf(message) : { ...callOf(message), whole };
-    const send = (timeoutMs: number) => this.#requester.write(call, { timeoutMs });
+    const send = (timeoutMs: number, onHeld?: () => void) =>
+      this.#requester.write({ ...call, onHeld }, { timeoutMs });
     return this.#limit("writes", options, send) as Promise<ResponseTo<Message>>;
   }
 
@@ -293,16 +294,24 @@ export class KvConnectClient implements AsyncDisposable {
   #limit<T>(
     kind: keyof ReadAndWriteLimiters,
     { caller, skipsQueue, timeoutMs = this.#timeoutMs }: QueueingOptions & { timeoutMs?: number },
-    work: (timeoutMs: number) => Promise<T>,
+    work: (timeoutMs: number, leave?: () => void) => Promise<T>,
   ): Promise<T> {
     if (skipsQueue) return work(timeoutMs);
-    const run = (timeoutMs: number) => this.#limiters[kind].run({ timeoutMs }, work);
-    if (caller === undefined) return run(timeoutMs);
+    const shared = this.#limiters[kind];
+    if (caller === undefined) return shared.run({ timeoutMs }, work);
     const { reads, writes } = this.#limiters;
     const own = this.#callers.get(caller) ??
       { reads: this.#limiter(reads), writes: this.#limiter(writes) };
     this.#callers.set(caller, own);
-    return own[kind].run({ timeoutMs }, run);
+    return own[kind].run(
+      { timeoutMs },
+      (timeoutMs, leaveOwn) =>
+        shared.run({ timeoutMs }, (timeoutMs, leave) =>
+          work(timeoutMs, () => {
+            leave();
+            leaveOwn();
+          })),
+    );
   }
 
   #limiter(next?: Limiter): Limiter {

@@ -1,52 +1,46 @@
-// The events of one request, in the order of their arrival, and its one timer.
+// The events of one request, in the order of their arrival, and its alarm.
 
-import type { RequestScope } from "../time/request_scope.ts";
-import type { Timers } from "../time/timers.ts";
+import type { CallRecord } from "./call_table.ts";
 
 /**
- * The event queue of one request, with a single reader and one timer (the alarm). When the alarm
- * fires it adds the event `due`, or `deadline` if the request times out first.
+ * The event queue of one request, with a single reader. When its alarm is due, the reader gets the event
+ * `due`, or `deadline` if the request times out first. The alarms of all requests use the timer of their
+ * table, so overdue writes are repeated in the order of their calls.
  */
 export class EventQueueWithAlarm<Event> {
-  readonly #timers: Timers;
-  readonly #scope: RequestScope;
-  readonly #events: (Event | "due" | "deadline")[] = [];
-  #wake = () => {};
-  #cancelAlarm = () => {};
+  readonly #record: CallRecord;
+  readonly #events: (Event | "due")[] = [];
+  #alarmMs = Infinity;
   #onUnread: ((event: Event) => void) | undefined;
 
-  constructor(timers: Timers, scope: RequestScope) {
-    this.#timers = timers;
-    this.#scope = scope;
+  constructor(record: CallRecord) {
+    this.#record = record;
   }
 
-  add(event: Event | "due" | "deadline"): void {
+  add(event: Event | "due"): void {
     if (this.#onUnread === undefined) this.#events.push(event);
-    else if (event !== "due" && event !== "deadline") this.#onUnread(event);
-    this.#wake();
+    else if (event !== "due") this.#onUnread(event);
+    this.#record.wake();
   }
 
-  /** Replaces the alarm. With an infinite delay, the timer fires only at the deadline. */
+  /** Replaces the alarm. With an infinite delay, it is due only at the deadline. */
   setAlarm(delayMs: number): void {
-    const { remainingMs } = this.#scope;
-    const event = delayMs < remainingMs ? "due" : "deadline";
-    this.cancelAlarm();
-    this.#cancelAlarm = this.#timers.after(
-      Math.max(0, Math.min(delayMs, remainingMs)),
-      () => this.add(event),
-    );
+    this.setAlarmAt(this.#record.startedMs + this.#record.elapsedMs + delayMs);
   }
 
-  /** Cancels the alarm, and removes its `due` event if that is still in the queue. */
+  /** Replaces the alarm with one at a time of the timers' clock. */
+  setAlarmAt(timeMs: number): void {
+    this.#alarmMs = Math.min(timeMs, this.#record.deadlineMs);
+    this.#record.wake();
+  }
+
   cancelAlarm(): void {
-    this.#cancelAlarm();
-    const index = this.#events.indexOf("due");
-    if (index >= 0) this.#events.splice(index, 1);
+    this.#alarmMs = Infinity;
+    this.#record.wake();
   }
 
   /** Stops queueing. Passes all unread events, and any that arrive later, to `onUnread`. */
   close(onUnread: (event: Event) => void): void {
-    this.cancelAlarm();
     this.#onUnread = onUnread;
     for (const event of this.#events.splice(0)) this.add(event);
   }
@@ -57,11 +51,15 @@ export class EventQueueWithAlarm<Event> {
    * @throws The caller's reason if the caller aborts the request.
    */
   async take(): Promise<Event | "due" | "deadline"> {
-    const { signal } = this.#scope;
-    if (this.#events.length === 0 && !signal.aborted) {
-      await new Promise<void>((resolve) => this.#scope.onAbort = this.#wake = resolve);
+    const record = this.#record;
+    for (;;) {
+      record.throwIfAborted();
+      if (this.#events.length > 0) return this.#events.shift()!;
+      const alarmMs = this.#alarmMs;
+      if (!await record.wait(alarmMs) || alarmMs !== this.#alarmMs) continue;
+      record.throwIfAborted();
+      this.#alarmMs = Infinity;
+      return alarmMs < record.deadlineMs ? "due" : "deadline";
     }
-    signal.throwIfAborted();
-    return this.#events.shift()!;
   }
 }

@@ -1,9 +1,10 @@
 // The way of a write from its call until it may be sent. It waits for two things:
 //
-// 1. A sequence number of the client's session, in the order of the calls. If the server sees a number
-//    again, it responds with the first result instead of applying the write twice.
+// 1. Room in the client's session, in the order of the calls. It takes its sequence number when it is
+//    sent. If the server sees a number again, it responds with the first result.
 // 2. The end of the earlier writes to its keys that it could overtake. Those are the ones that have not
-//    taken the same link, since a node starts the writes of a link in their order.
+//    taken the same link, since a node starts the writes of a link in their order. Meanwhile it gives
+//    up its room, so that a burst on one key does not hold back the writes of others.
 
 import type { Link } from "../connection/link.ts";
 import { LinkedList, type ListNode } from "../linked_list.ts";
@@ -21,6 +22,8 @@ export const SESSION_WINDOW: number = 64;
  * More would delay the leader's heartbeats on the connections between the nodes.
  */
 export const IN_FLIGHT_WRITE_LENGTH_MAX: number = 4_000_000;
+/** The most writes whose keys a new one is compared with. Further ones wait, whatever their keys. */
+export const ADMITTED_WRITES_MAX: number = 1_024;
 
 /** A session that the server has opened. */
 export interface OpenedSession {
@@ -33,7 +36,9 @@ interface SessionInUse extends OpenedSession {
   nextSequence: number;
   /** The sequence numbers of the writes in flight, in ascending order. */
   readonly pending: Set<number>;
-  /** The total length of the writes in flight, in characters. */
+  /** The number of writes that have room, and no sequence number yet. */
+  reserved: number;
+  /** The total length of the writes that have room, in characters. */
   length: number;
 }
 
@@ -43,21 +48,32 @@ export class WriteRecord extends CallRecord {
   length = 0;
   /** Returns the keys whose order the write keeps. */
   touches: (() => readonly Touch[]) | undefined;
-  /** Null until the write has a sequence number. */
+  /** If set, it is called when the write gives up its room, and other writes' successes restart its time. */
+  onHeld: (() => void) | undefined;
+  /** The session in which the write has room; null while it has none. */
   session: SessionInUse | null = null;
+  /** Zero until the write has a sequence number. */
   sequence = 0;
   /** The link on which it was first sent; null if it was not sent on one, and undefined before it tried. */
   link: Link | null | undefined;
   /** The time after which it no longer waits for what is only desirable, such as a new watch. */
   hurryMs = 0;
-  /** Its place among the writes without a sequence number, and later among those with one. */
+  /** Its place among the writes that wait for room. */
+  queuePlace: ListNode<WriteRecord> | undefined;
+  /** Its place among the writes that have ever had room. */
   place: ListNode<WriteRecord> | undefined;
   /** The writes that wait until this one is sent or has ended. */
   followers: WriteRecord[] | undefined;
   #keys: TouchedKeys | undefined;
 
+  /** The key of all attempts. Its first use takes the next sequence number. */
   get idempotencyKey(): string {
-    return `${this.session!.id}/${this.sequence}`;
+    const session = this.session!;
+    if (this.sequence === 0) {
+      session.reserved--;
+      session.pending.add(this.sequence = session.nextSequence++);
+    }
+    return `${session.id}/${this.sequence}`;
   }
 
   /** The keys, which only a write that could overtake another needs. */
@@ -84,72 +100,100 @@ export class WriteSession {
   readonly #context: WriteSessionContext;
   #current: SessionInUse | null = null;
   readonly #waiting = new LinkedList<WriteRecord>();
-  readonly #numbered = new LinkedList<WriteRecord>();
+  /** The writes that wait for room again. They go first, since later ones may wait for them. */
+  readonly #returning = new LinkedList<WriteRecord>();
+  readonly #admitted = new LinkedList<WriteRecord>();
+  #successMs = -Infinity;
 
   constructor(context: WriteSessionContext) {
     this.#context = context;
   }
 
-  /** Whether any write has a sequence number. */
+  /** Whether any write may have been sent. */
   get hasPending(): boolean {
-    return this.#numbered.size > 0;
+    return this.#admitted.size > 0;
   }
 
-  /** Queues a write for a sequence number, and assigns that at once if it can. */
+  /** Queues a write for room, and gives it that at once if it can. */
   add(write: WriteRecord): void {
     write.hurryMs = write.startedMs + write.timeoutMs / 3;
-    write.place = this.#waiting.add(write);
+    write.queuePlace = this.#waiting.add(write);
     // A write with a short timeout must not miss it because an earlier one is patient.
-    let earlier = write.place.previous;
+    let earlier = write.queuePlace.previous;
     for (; earlier && earlier.item.hurryMs > write.hurryMs; earlier = earlier.previous) {
       earlier.item.hurryMs = write.hurryMs;
     }
     this.advance();
   }
 
-  /** Assigns sequence numbers to the first writes, as far as they may go. */
+  /** Gives room to the first writes, as far as they may go. */
   readonly advance = (): void => {
-    for (let write; (write = this.#waiting.first?.item);) {
+    for (let write; (write = this.#first);) {
       const session = this.#current;
       // The first write opens the session, and times its own hold.
       if (session === null || this.#heldUntilMs(write) > -Infinity) return write.wake();
-      if (!hasRoom(session, write.length)) return;
-      this.#waiting.delete(write.place!);
-      write.place = this.#numbered.add(write);
+      const isTooMany = write.place === undefined && this.#admitted.size >= ADMITTED_WRITES_MAX;
+      if (isTooMany || !hasRoom(session, write.length)) return;
+      this.#leaveQueue(write);
+      write.place ??= this.#admitted.add(write);
       write.session = session;
-      write.sequence = session.nextSequence++;
-      session.pending.add(write.sequence);
+      session.reserved++;
       session.length += write.length;
       write.wake();
     }
   };
 
   /**
-   * Waits until a queued write has its sequence number, or its time is over. If it fails to open the
-   * session, the next write tries within its own time.
+   * Waits until a queued write has room, or its time is over. If it fails to open the session, the
+   * next write tries within its own time.
    *
    * @throws The error of opening the session, or the caller's reason if the caller aborts the write.
    */
-  async awaitSequence(write: WriteRecord): Promise<void> {
+  async awaitRoom(write: WriteRecord): Promise<void> {
     while (write.session === null && write.remainingMs > 0) {
-      const isFirst = write.place === this.#waiting.first;
+      const isFirst = write === this.#first;
       if (isFirst && this.#current === null) {
         const opened = await this.#context.open(write);
-        this.#current = { ...opened, nextSequence: 1, pending: new Set(), length: 0 };
+        this.#current ??= {
+          ...opened,
+          nextSequence: 1,
+          pending: new Set(),
+          reserved: 0,
+          length: 0,
+        };
       }
       const heldUntilMs = isFirst ? this.#heldUntilMs(write) : -Infinity;
       if (isFirst) this.advance();
       if (write.session !== null) return;
-      const isDue = await write.wait(heldUntilMs > -Infinity ? heldUntilMs : write.deadlineMs);
+      if (heldUntilMs === -Infinity && !await this.#sleep(write)) return;
+      if (heldUntilMs > -Infinity && await write.wait(heldUntilMs)) write.hurryMs = -Infinity;
       write.throwIfAborted();
-      if (isDue && heldUntilMs === -Infinity) return;
-      if (isDue) write.hurryMs = -Infinity;
     }
   }
 
   /**
+   * Gives up the room of a write until a promise resolves or, without one, until the write is woken.
+   * Then it waits as {@linkcode awaitRoom} does.
+   */
+  async standAside(write: WriteRecord, until?: Promise<unknown>): Promise<void> {
+    this.#leaveRoom(write);
+    write.onHeld?.();
+    if (until !== undefined) await until;
+    else if (!await this.#sleep(write)) return;
+    write.throwIfAborted();
+    write.queuePlace = this.#returning.add(write);
+    this.advance();
+    await this.awaitRoom(write);
+  }
+
+  /** Notes that a write has succeeded. */
+  onSuccess(nowMs: number): void {
+    this.#successMs = nowMs;
+  }
+
+  /**
    * Returns the last earlier write that this one would overtake if it left now, on a link or without
-   * one. That is also a write that has its number, and has yet to get its turn on the thread.
+   * one. That is also a write that has room, and has yet to get its turn on the thread.
    */
   blockerOf(write: WriteRecord, link: Link | null): WriteRecord | undefined {
     for (let node = write.place!.previous; node !== undefined; node = node.previous) {
@@ -161,12 +205,11 @@ export class WriteSession {
 
   /** Removes a write that has ended, or needs a number of another session. */
   delete(write: WriteRecord): void {
-    const { session, place } = write;
-    (session === null ? this.#waiting : this.#numbered).delete(place!);
-    if (session?.pending.delete(write.sequence)) session.length -= write.length;
-    write.session = null;
+    this.#leaveQueue(write);
+    if (write.place !== undefined) this.#admitted.delete(write.place);
+    write.place = undefined;
     write.settle(null);
-    this.advance();
+    this.#leaveRoom(write);
   }
 
   /**
@@ -177,6 +220,35 @@ export class WriteSession {
     if (session === this.#current) this.#current = null;
   }
 
+  get #first(): WriteRecord | undefined {
+    return (this.#returning.first ?? this.#waiting.first)?.item;
+  }
+
+  #leaveQueue(write: WriteRecord): void {
+    const queue = write.place === undefined ? this.#waiting : this.#returning;
+    if (write.queuePlace !== undefined) queue.delete(write.queuePlace);
+    write.queuePlace = undefined;
+  }
+
+  #leaveRoom(write: WriteRecord): void {
+    const { session } = write;
+    if (session !== null) {
+      if (!session.pending.delete(write.sequence)) session.reserved--;
+      session.length -= write.length;
+    }
+    write.session = null;
+    write.sequence = 0;
+    this.advance();
+  }
+
+  /** Waits until a write is woken. Resolves to false if its time is over first. */
+  async #sleep(write: WriteRecord): Promise<boolean> {
+    const { deadlineMs } = write;
+    const isDue = await write.wait(deadlineMs);
+    if (write.onHeld) write.startedMs = Math.max(write.startedMs, this.#successMs);
+    return !isDue || write.deadlineMs > deadlineMs;
+  }
+
   #heldUntilMs(write: WriteRecord): number {
     const untilMs = Math.min(write.hurryMs, this.#context.heldUntilMs(write));
     return untilMs > -Infinity && untilMs > write.startedMs + write.elapsedMs ? untilMs : -Infinity;
@@ -185,6 +257,6 @@ export class WriteSession {
 
 function hasRoom(session: SessionInUse, length: number): boolean {
   const [oldest = session.nextSequence] = session.pending;
-  const fits = session.pending.size === 0 || session.length + length <= IN_FLIGHT_WRITE_LENGTH_MAX;
-  return fits && session.nextSequence - oldest < SESSION_WINDOW;
+  const fits = session.length === 0 || session.length + length <= IN_FLIGHT_WRITE_LENGTH_MAX;
+  return fits && session.nextSequence + session.reserved - oldest < SESSION_WINDOW;
 }

@@ -64,12 +64,16 @@ export class Limiter {
   }
 
   /**
-   * Waits for a free slot, and runs the work with the time that it has left.
+   * Waits for a free slot, and runs the work with the time that it has left. The work can `leave` its
+   * slot early.
    *
    * @throws {KvError} `timeout` if its time ends first
    * @throws The signal's reason
    */
-  async run<T>(wait: WaitOptions, work: (timeoutMs: number) => Promise<T>): Promise<T> {
+  async run<T>(
+    wait: WaitOptions,
+    work: (timeoutMs: number, leave: () => void) => Promise<T>,
+  ): Promise<T> {
     const { timers, slots, holdMsMax = Infinity } = this.#options;
     let { timeoutMs } = wait;
     const isFull = this.#running >= slots;
@@ -86,7 +90,7 @@ export class Limiter {
     const cancel = timers.after(holdMsMax, leave);
     try {
       if (isFull && timeoutMs <= 0) throw this.timeoutError(wait.timeoutMs);
-      const result = await work(timeoutMs);
+      const result = await work(timeoutMs, leave);
       this.#successMs = timers.nowMs();
       return result;
     } finally {

@@ -78,6 +78,11 @@ export interface Call<T> extends OperationRequest {
   readonly whole?: Promise<OperationRequest> | undefined;
   /** Returns the keys of a write of KV Connect whose order it keeps. */
   readonly touches?: (() => readonly Touch[]) | undefined;
+  /**
+   * Called when a write of KV Connect begins to wait for another. With it, the write's timeout restarts
+   * whenever such a write succeeds, as in a `Limiter`.
+   */
+  readonly onHeld?: (() => void) | undefined;
   /** Called with the successful response, and the endpoint that it came from. */
   readonly onServed?: (endpoint: string, response: unknown) => void;
 }

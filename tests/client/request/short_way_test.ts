@@ -56,6 +56,18 @@ Deno.test("a write whose socket falls silent goes on with its idempotency key", 
   await time.run(kv.close());
 });
 
+Deno.test("the writes of a silent socket share one timer, and are repeated in their order", async () => {
+  const { network, time, kv, sent } = await warmClient();
+  network.silence(network.routes[0]!);
+  const writes = Array.from({ length: 50 }, (_, at) => kv.put("a", at));
+  await time.pass(600);
+  assertLess(time.pending, 20);
+  await time.run(Promise.all(writes));
+  const keys = sent.flatMap(({ op, idempotencyKey }) => op === "put" ? [idempotencyKey] : []);
+  assertEquals(keys.slice(50), keys.slice(0, 50));
+  await time.run(kv.close());
+});
+
 Deno.test("a write whose first attempt was sent keeps its unknown outcome through the handover", async () => {
   for (const timeoutMs of [100, 5_000]) {
     const { network, time, kv } = await warmClient();

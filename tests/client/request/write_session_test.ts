@@ -5,6 +5,7 @@ import type { Link } from "../../../client/connection/link.ts";
 import { CallTable } from "../../../client/request/call_table.ts";
 import { touchesOf } from "../../../client/request/touched_keys.ts";
 import {
+  ADMITTED_WRITES_MAX,
   IN_FLIGHT_WRITE_LENGTH_MAX,
   SESSION_WINDOW,
   WriteRecord,
@@ -42,7 +43,8 @@ class Stage {
     const write = Object.assign(new WriteRecord(this.#table, timeoutMs, [signal]), { length });
     this.session.add(write);
     try {
-      await this.session.awaitSequence(write);
+      await this.session.awaitRoom(write);
+      if (write.session !== null) void write.idempotencyKey;
       return write;
     } finally {
       if (write.session === null || write.isAborted) this.session.delete(write);
@@ -99,7 +101,7 @@ Deno.test("a sequence number granted just as its write is aborted is released", 
   caller.abort(new Error("Enough"));
   await assertRejects(() => abandoned, Error, "Enough");
   for (const write of others) stage.session.delete(write);
-  assertEquals((await stage.fill()).at(-1)?.idempotencyKey, "s1/129");
+  assertEquals((await stage.fill()).at(-1)?.idempotencyKey, "s1/128");
 });
 
 Deno.test("each waiting write gives up at its own timeout, and all share one timer", async () => {
@@ -197,4 +199,21 @@ Deno.test("a write waits for an earlier one only if their keys conflict, and it 
       assertEquals([link, null].map(waits), [conflicts, conflicts], JSON.stringify(pair));
     }
   }
+});
+
+Deno.test("writes that stand aside leave their room to new ones up to a limit, and can always return", async () => {
+  const stage = new Stage();
+  const held: { write: WriteRecord; back: Promise<void> }[] = [];
+  for (let count = 0; count <= ADMITTED_WRITES_MAX; count++) {
+    void stage.take().then((write) => held.push({ write, back: stage.session.standAside(write) }));
+  }
+  await stage.time.pass(200);
+  assertEquals(held.length, ADMITTED_WRITES_MAX);
+  const { write, back } = held[0]!;
+  write.wake();
+  await stage.time.run(back);
+  assertEquals(write.session?.id, "s1");
+  stage.session.delete(write);
+  await stage.time.settle();
+  assertEquals(held.length, ADMITTED_WRITES_MAX + 1);
 });

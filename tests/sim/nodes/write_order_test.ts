@@ -48,3 +48,28 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
       }, { latencyMs: ROUND_TRIP_MS / 2 }),
   );
 }
+
+Deno.test(
+  "a burst on one key over HTTP holds back no other key, and that of Deno KV outlasts its timeout",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const program = { ...operator.programFor([site.leader!.url]), timeoutMs: 60_000 };
+      const options = { ...connectOptionsOf(program, "HTTP"), discover: false };
+      const kv = connect(options);
+      const database = await openKv({ ...options, timeoutMs: 50 * ROUND_TRIP_MS });
+      const stores = [
+        (key: string, value: number) => kv.put(key, value),
+        (key: string, value: number) => database.set([key], value),
+      ];
+      for (const write of stores) {
+        await write("other", 0);
+        const startMs = options.timers!.nowMs();
+        const burst = Promise.all(Array.from({ length: 150 }, (_, at) => write("hot", at)));
+        await write("other", 1);
+        assertLess(options.timers!.nowMs() - startMs, 10 * ROUND_TRIP_MS);
+        await burst;
+      }
+      assertEquals([(await kv.get("hot"))!.value, (await database.get(["hot"])).value], [149, 149]);
+    }, { latencyMs: ROUND_TRIP_MS / 2 }),
+);
