@@ -1,8 +1,10 @@
-// The check of an open log while its reads fail.
+// The check of an open log while its reads fail, or its files are gone.
 
 import { assertRejects } from "@std/assert";
 import { type Directory, LostLogError, RetryableReadError } from "@raftkv/storage";
 import { DeletedLogDetector } from "../../storage/directory/deleted_log_detector.ts";
+import { diskWith } from "./sound_directory.ts";
+import { openOn, PATH } from "./workload.ts";
 
 for (const failedChecks of [5, 1_000]) {
   Deno.test(`a log that was overwritten during ${failedChecks} failed checks counts as lost once it is readable`, async () => {
@@ -29,3 +31,12 @@ for (const failedChecks of [5, 1_000]) {
     await assertRejects(() => detector.check(), LostLogError);
   });
 }
+
+Deno.test("once a call has found the directory emptied, later calls name that cause too", async () => {
+  const vfs = diskWith("", null);
+  const store = await openOn(vfs);
+  const { index } = store.recovered.snapshot!.last;
+  for (const name of vfs.fileNames(PATH)) vfs.removeFile(PATH, name);
+  for (const _ of [1, 2]) await assertRejects(() => store.readSnapshot(index, 0, 10), LostLogError);
+  await store.close();
+});
