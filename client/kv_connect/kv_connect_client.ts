@@ -234,6 +234,7 @@ export class KvConnectClient implements AsyncDisposable {
       isSmall: message.length <= WEBSOCKET_REQUEST_BYTES_MAX,
       check: isOutput,
       touches: options.touches,
+      isUrgent: options.skipsQueue,
     });
     const whole = options.whole?.then(callOf);
     // The caller gets this error when the write's turn comes.

@@ -48,7 +48,9 @@ export class WriteRecord extends CallRecord {
   length = 0;
   /** Returns the keys whose order the write keeps. */
   touches: (() => readonly Touch[]) | undefined;
-  /** If set, it is called when the write gives up its room, and other writes' successes restart its time. */
+  /** Whether it gets room before all other writes, and so has no order with those that wait. */
+  isUrgent = false;
+  /** If set, it is called when the write is held back, and other writes' successes restart its time. */
   onHeld: (() => void) | undefined;
   /** The session in which the write has room; null while it has none. */
   session: SessionInUse | null = null;
@@ -58,7 +60,8 @@ export class WriteRecord extends CallRecord {
   link: Link | null | undefined;
   /** The time after which it no longer waits for what is only desirable, such as a new watch. */
   hurryMs = 0;
-  /** Its place among the writes that wait for room. */
+  /** The queue in which it waits for room, and its place there. */
+  queue: LinkedList<WriteRecord> | undefined;
   queuePlace: ListNode<WriteRecord> | undefined;
   /** Its place among the writes that have ever had room. */
   place: ListNode<WriteRecord> | undefined;
@@ -100,8 +103,9 @@ export class WriteSession {
   readonly #context: WriteSessionContext;
   #current: SessionInUse | null = null;
   readonly #waiting = new LinkedList<WriteRecord>();
-  /** The writes that wait for room again. They go first, since later ones may wait for them. */
+  /** The writes that wait for room again. They go before new ones, which may wait for them. */
   readonly #returning = new LinkedList<WriteRecord>();
+  readonly #urgent = new LinkedList<WriteRecord>();
   readonly #admitted = new LinkedList<WriteRecord>();
   #successMs = -Infinity;
 
@@ -117,9 +121,9 @@ export class WriteSession {
   /** Queues a write for room, and gives it that at once if it can. */
   add(write: WriteRecord): void {
     write.hurryMs = write.startedMs + write.timeoutMs / 3;
-    write.queuePlace = this.#waiting.add(write);
+    this.#enqueue(write, this.#waiting);
     // A write with a short timeout must not miss it because an earlier one is patient.
-    let earlier = write.queuePlace.previous;
+    let earlier = write.queuePlace!.previous;
     for (; earlier && earlier.item.hurryMs > write.hurryMs; earlier = earlier.previous) {
       earlier.item.hurryMs = write.hurryMs;
     }
@@ -132,7 +136,7 @@ export class WriteSession {
       const session = this.#current;
       // The first write opens the session, and times its own hold.
       if (session === null || this.#heldUntilMs(write) > -Infinity) return write.wake();
-      const isTooMany = write.place === undefined && this.#admitted.size >= ADMITTED_WRITES_MAX;
+      const isTooMany = write.queue === this.#waiting && this.#admitted.size >= ADMITTED_WRITES_MAX;
       if (isTooMany || !hasRoom(session, write.length)) return;
       this.#leaveQueue(write);
       write.place ??= this.#admitted.add(write);
@@ -177,11 +181,11 @@ export class WriteSession {
    */
   async standAside(write: WriteRecord, until?: Promise<unknown>): Promise<void> {
     this.#leaveRoom(write);
-    write.onHeld?.();
+    if (write.link === null) write.onHeld?.();
     if (until !== undefined) await until;
     else if (!await this.#sleep(write)) return;
     write.throwIfAborted();
-    write.queuePlace = this.#returning.add(write);
+    this.#enqueue(write, this.#returning);
     this.advance();
     await this.awaitRoom(write);
   }
@@ -221,13 +225,17 @@ export class WriteSession {
   }
 
   get #first(): WriteRecord | undefined {
-    return (this.#returning.first ?? this.#waiting.first)?.item;
+    return (this.#urgent.first ?? this.#returning.first ?? this.#waiting.first)?.item;
+  }
+
+  #enqueue(write: WriteRecord, queue: LinkedList<WriteRecord>): void {
+    write.queue = write.isUrgent ? this.#urgent : queue;
+    write.queuePlace = write.queue.add(write);
   }
 
   #leaveQueue(write: WriteRecord): void {
-    const queue = write.place === undefined ? this.#waiting : this.#returning;
-    if (write.queuePlace !== undefined) queue.delete(write.queuePlace);
-    write.queuePlace = undefined;
+    write.queue?.delete(write.queuePlace!);
+    write.queue = undefined;
   }
 
   #leaveRoom(write: WriteRecord): void {

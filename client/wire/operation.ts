@@ -83,6 +83,8 @@ export interface Call<T> extends OperationRequest {
    * whenever such a write succeeds, as in a `Limiter`.
    */
   readonly onHeld?: (() => void) | undefined;
+  /** Whether a write passes those that wait for room in the session, as a listener's must. */
+  readonly isUrgent?: boolean | undefined;
   /** Called with the successful response, and the endpoint that it came from. */
   readonly onServed?: (endpoint: string, response: unknown) => void;
 }

@@ -109,3 +109,20 @@ for (const transport of TRANSPORTS) {
       }),
   );
 }
+
+Deno.test(
+  "a queue job keeps its claim while many sums go at once after a delete of their key",
+  heavy,
+  () =>
+    withThreeNodes(async (site, storm) => {
+      const kv = clientOf(site, storm, { transport: "HTTP" }).open();
+      const lost = Promise.withResolvers<boolean>();
+      void kv.listenQueue(async (_, { signal }) => {
+        const sums = () => Array.from({ length: KEYS }, () => kv.atomic().sum(["n"], 1n).commit());
+        await Promise.all([kv.delete(["n"]), ...sums()]);
+        lost.resolve(signal.aborted);
+      }, { leaseMs: LEASE_MS, onError() {} });
+      await kv.enqueue("job");
+      assertEquals(await lost.promise, false);
+    }, { latencyMs: 50 }),
+);

@@ -235,6 +235,22 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "    if (nowMs >= 0) return;",
     killer: namedTest("sim/nodes/embedded_test.ts", "a watch on a follower sees"),
   },
+  {
+    row: "own 691",
+    bug: "a listener's writes wait for room behind a burst",
+    file: "client/request/write_session.ts",
+    anchor: "write.isUrgent ? this.#urgent : queue",
+    replacement: "queue",
+    killer: namedTest("sim/nodes/deno_kv_backlog_test.ts", "while many sums go at once"),
+  },
+  {
+    row: "own 692",
+    bug: "a write that waits for its key keeps its slot of the limiter",
+    file: "client/request/write_session.ts",
+    anchor: "if (write.link === null) write.onHeld?.();",
+    replacement: "",
+    killer: namedTest("sim/nodes/write_order_test.ts", "a burst on one key over HTTP"),
+  },
 ];
 
 /** Nothing is left out. */
