@@ -76,3 +76,5 @@ jobs:
           git show HEAD:deno.json | jq 'del(.links) | .lock = false' > deno.json
           deno fmt deno.json
       - run: deno task ok
+        env:
+          KVDEX: jsr:@olli/kvdex@4

@@ -9,6 +9,7 @@ import { CommandFailure, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import type { Style } from "../terminal/style.ts";
 import { compareContents, describeComparison, hasDifference } from "./health/comparison.ts";
+import { checkQueues } from "./health/queues.ts";
 import { findSplitBrains, type SplitBrain } from "./health/splits.ts";
 import { respondingNodeViews, survey, withoutSilentNonMembers } from "./health/survey.ts";
 import { buildHealthReport, type NodeHealth } from "./health/report.ts";
@@ -37,7 +38,7 @@ export const healthCommand: Command = defineCommand({
     "It then lists the problems that it finds, each with a remedy. It checks for unreachable " +
     "members, broken links between members, versions, clocks, replicas that differ, " +
     "certificates, tokens, quota, memory, disks, slow or pending disk syncs, stalled members, " +
-    "backups and open ports. Findings cover all members, and need a token if the cluster " +
+    "backups, open ports, and the queues and schedules that the token may read. Findings cover all members, and need a token if the cluster " +
     "requires one. Without that token, --fail-on makes the command fail.",
   ],
   examples: [
@@ -65,10 +66,12 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
     { hasCa: hasCaFile(invocation) },
   );
   const isDefault = userGivenEndpoints(invocation).length === 0;
+  const views = respondingNodeViews(responses.given);
+  const queues = await checkQueues(invocation, views);
   const { nodes, findings } = buildHealthReport(
     isDefault ? withoutSilentNonMembers(responses) : responses,
+    queues.findings,
   );
-  const views = respondingNodeViews(responses.given);
   const reasons = new Set(views.flatMap(({ unchecked }) => unchecked ?? []));
   const lines = [
     ...nodes.map((node) => describeNodeHealth(node, output.style)),
@@ -78,6 +81,7 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
   const json = nodes.map((node) => ({ ...node, comparison: compared?.comparison }));
   await output.result({ json, text: lines.join("\n") });
   for (const reason of reasons) await output.note(`cannot look for findings: ${reason}`);
+  if (queues.note !== undefined) await output.note(queues.note);
   // Only the given endpoints count here: a split that involves other nodes must not fail the probe
   // of a healthy node.
   const [split] = findSplitBrains(views);

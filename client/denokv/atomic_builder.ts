@@ -1,17 +1,18 @@
 // Collects checks and mutations. As in `Deno.Kv`, a value is copied when it is added, and keys and
 // limits are checked at the commit.
 
-import { checkNoSurplusArgument } from "@raftkv/client/direct";
+import { checkNoSurplusArgument, checkOptionNames } from "@raftkv/client/direct";
 import { fromHex, toHex } from "@raftkv/core/bytes";
 import {
   type AtomicWrite,
+  type AtomicWriteOutput,
   type Check,
   type Mutation,
   MUTATION_TYPE,
   RELATIONS,
   STATUS,
 } from "@raftkv/core/kv-connect";
-import type { UnfinishedWrite } from "./connection.ts";
+import type { Connection } from "./connection.ts";
 import type { Database } from "./database.ts";
 import type {
   AtomicCheck,
@@ -21,11 +22,18 @@ import type {
   KvEnqueueOptions,
   KvKey,
   KvMutation,
+  KvQueueOptions,
   KvSetOptions,
 } from "./deno_kv.ts";
 import { encodeKey } from "./key_codec.ts";
 import { KvU64 } from "./kv_u64.ts";
-import { parseEnqueueArguments } from "./queue/arguments.ts";
+import {
+  checkMessageId,
+  checkName,
+  parseEnqueueArguments,
+  QUEUE_OPTIONS,
+} from "./queue/arguments.ts";
+import { type IdChange, writeWithIdChanges } from "./queue/ids.ts";
 import type { Message } from "./queue/layout.ts";
 import { checkLimit, invalidRequestError, KV_LIMITS } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
@@ -41,10 +49,14 @@ interface PendingMutation {
   readonly expireIn?: number | undefined;
 }
 
-interface PendingEnqueue {
-  readonly message: EncodedValueOrPromise;
+/** A call of `enqueue`, or without a message one of `cancelMessage`. */
+interface PendingMessage {
+  readonly message?: EncodedValueOrPromise;
   readonly options: KvEnqueueOptions;
 }
+
+/** A write without the changes of messages that have an id, and those changes. */
+type EncodedWrite = Required<Omit<AtomicWrite, "enqueue">> & { readonly ids: readonly IdChange[] };
 
 const NO_VALUE = { data: new Uint8Array(), encoding: 0 };
 
@@ -55,7 +67,7 @@ export class AtomicBuilder implements AtomicOperation {
   readonly #database: Database;
   readonly #checks: AtomicCheck[] = [];
   readonly #changes: PendingMutation[] = [];
-  readonly #messages: PendingEnqueue[] = [];
+  readonly #messages: PendingMessage[] = [];
 
   constructor(database: Database) {
     this.#database = database;
@@ -108,48 +120,73 @@ export class AtomicBuilder implements AtomicOperation {
     return this;
   }
 
+  cancelMessage(messageId: string, options: KvQueueOptions = {}): this {
+    checkOptionNames(options, QUEUE_OPTIONS);
+    const queue = options.queue === undefined ? undefined : checkName(options.queue);
+    this.#messages.push({ options: { queue, messageId: checkMessageId(messageId) } });
+    return this;
+  }
+
   commit(): Promise<KvCommitResult | KvCommitError> {
     return this.#database.use(async (connection) => {
-      const { status, versionstamp = "" } = await connection.write(
-        this.#encode(connection.dateMs()),
-      );
+      const { status, versionstamp = "" } = await this.#send(connection);
       return status === STATUS.success
         ? { ok: true, versionstamp: toHex(versionstamp) }
         : { ok: false };
     });
   }
 
-  /** Encodes the checks and mutations as an `AtomicWrite`. */
-  #encode(nowMs: number): AtomicWrite | UnfinishedWrite {
+  /** Sends the write, which keeps its place among the handle's calls while it is completed. */
+  #send(connection: Connection): Promise<AtomicWriteOutput> {
     const checks = checkLimit(this.#checks, "checks").map(encodeCheck);
     const changes = checkLimit([...this.#changes], "mutations");
     const messages = [...this.#messages];
-    const writeOf = (
-      values: readonly (Awaited<EncodedValueOrPromise> | undefined)[],
-    ): AtomicWrite => {
-      const mutations = changes.map((each, at) =>
-        encodeMutation(each, { value: values[at], nowMs })
-      );
-      const wakes = new Map<string, Mutation>();
-      for (const [at, { options }] of messages.entries()) {
-        const [value, queue] = [values[changes.length + at]!, this.#database.queue(options.queue)];
-        checkLimit(value.data, "messageBytes");
-        options.keysIfUndelivered?.forEach(encodeKeyForWrite);
-        mutations.push(queue.waiting(value, options.delay ?? 0));
-        wakes.set(queue.signalKey, queue.wake);
-      }
-      mutations.push(...wakes.values());
-      return { checks, mutations: checkLimit(mutations, "mutations") };
-    };
     const values = [
       ...changes.map(({ value }) => value),
       ...messages.map(({ message }) => message),
     ];
-    if (values.every(isResolved)) return writeOf(values);
-    const whole = Promise.all(values).then(writeOf);
-    // The next line throws the same errors for invalid keys.
+    const encode = (values: readonly (Awaited<EncodedValueOrPromise> | undefined)[]) =>
+      this.#encode({ checks, changes, messages }, values);
+    const hasBlob = !values.every(isResolved);
+    const draft = encode(values.map((value) => isResolved(value) ? value : NO_VALUE));
+    const hasTime = messages.length > 0 || changes.some(({ expireIn }) => expireIn !== undefined);
+    const learning = hasTime ? connection.clock.learn() : undefined;
+    if (!hasBlob && learning === undefined && draft.ids.length === 0) {
+      return connection.write(draft);
+    }
+    const whole = Promise.all([Promise.all(values), learning]).then(([values]) => encode(values));
+    // The caller gets this error when the write's turn comes.
     whole.catch(() => {});
-    return { whole, checks, mutations: writeOf(values.map(() => NO_VALUE)).mutations ?? [] };
+    if (draft.ids.length > 0) return writeWithIdChanges(connection, draft, whole);
+    return connection.write({ ...draft, whole, missingBytes: hasBlob ? KV_LIMITS.valueBytes : 0 });
+  }
+
+  /** @param values Those of the changes, and then those of the messages. */
+  #encode(
+    { checks, changes, messages }: {
+      readonly checks: readonly Check[];
+      readonly changes: readonly PendingMutation[];
+      readonly messages: readonly PendingMessage[];
+    },
+    values: readonly (Awaited<EncodedValueOrPromise> | undefined)[],
+  ): EncodedWrite {
+    const { clock } = this.#database.connection;
+    const mutations = changes.map((each, at) => encodeMutation(each, { value: values[at], clock }));
+    const wakes = new Map<string, Mutation>();
+    const ids: IdChange[] = [];
+    for (const [at, { options }] of messages.entries()) {
+      const { delay: delayMs = 0, messageId: id } = options;
+      const [value, queue] = [values[changes.length + at], this.#database.queue(options.queue)];
+      if (value !== undefined) {
+        checkLimit(value.data, "messageBytes");
+        options.keysIfUndelivered?.forEach(encodeKeyForWrite);
+        wakes.set(queue.signalKey, queue.wake);
+      }
+      if (id === undefined) mutations.push(queue.waiting(value!, delayMs));
+      else ids.push({ queue, id, value, dueMs: clock.dateMs() + delayMs });
+    }
+    mutations.push(...wakes.values());
+    return { checks, mutations: checkLimit(mutations, "mutations"), ids };
   }
 
   /** Throws if the operation is awaited without `commit()`, which would silently write nothing. */
@@ -175,8 +212,8 @@ export class AtomicBuilder implements AtomicOperation {
       ),
       ...this.#messages.map(({ message, options: given }) =>
         call(
-          "enqueue",
-          (decodeForInspect(message) as Message).value,
+          message ? "enqueue" : "cancelMessage",
+          message ? (decodeForInspect(message) as Message).value : given.messageId,
           ...Object.keys(given).length > 0 ? [given] : [],
         )
       ),
@@ -232,9 +269,9 @@ function encodeCheck({ key, versionstamp = null, relation = "=" }: AtomicCheck):
 
 function encodeMutation(
   { type, key, expireIn }: PendingMutation,
-  { value, nowMs }: {
+  { value, clock }: {
     readonly value: Awaited<EncodedValueOrPromise> | undefined;
-    readonly nowMs: number;
+    readonly clock: Connection["clock"];
   },
 ): Mutation {
   const target = {
@@ -243,7 +280,7 @@ function encodeMutation(
   };
   if (value === undefined) return target;
   checkLimit(value.data, "valueBytes");
-  const expireAtMs = expireIn === undefined ? 0 : new Date(nowMs + expireIn).getTime();
+  const expireAtMs = expireIn === undefined ? 0 : new Date(clock.dateMs() + expireIn).getTime();
   if (Number.isNaN(expireAtMs)) throw invalidRequestError("expireInSize", `${expireIn}`);
   return { ...target, value, expireAtMs };
 }

@@ -3,6 +3,7 @@
 import { batchesOfStream, type BatchLimits } from "@raftkv/client/bulk";
 import { checkNoSurplusArgument, checkOptionNames, type OptionNames } from "@raftkv/client/direct";
 import type { ReadRange } from "@raftkv/core/kv-connect";
+import { isQueueName, QUEUE_ROOT_KEY_PART } from "@raftkv/core/queues";
 import { AtomicBuilder, COMMIT_VERSIONSTAMP } from "./atomic_builder.ts";
 import { isRangeTooLarge } from "./connection.ts";
 import { Scheduler } from "./cron/scheduler.ts";
@@ -15,6 +16,8 @@ import type {
   KvCronOptions,
   KvCronRun,
   KvCursorIterator,
+  KvDelayedMessage,
+  KvDelayedSelection,
   KvDelivery,
   KvEnqueueOptions,
   KvEntry,
@@ -35,13 +38,13 @@ import { encodeKey } from "./key_codec.ts";
 import { parseSelector, rangeOf, type Selector } from "./key_range.ts";
 import { ListIterator } from "./list_iterator.ts";
 import { prefixWatchStream } from "./prefix_watch.ts";
-import { checkName, FAILED_OPTIONS, LISTEN_OPTIONS, STATS_OPTIONS } from "./queue/arguments.ts";
+import { checkName, FAILED_OPTIONS, LISTEN_OPTIONS, QUEUE_OPTIONS } from "./queue/arguments.ts";
 import { Consumer } from "./queue/consumer.ts";
-import { QUEUE_RANGE, remove, spansQueue } from "./queue/layout.ts";
-import { isQueueName, QUEUE_ROOT_KEY_PART } from "./queue/names.ts";
+import { QUEUE_RANGE, rangeOfEncodedKey, remove, spansQueue } from "./queue/layout.ts";
 import type { Queue } from "./queue/queue.ts";
 import { failedMessageOf, readQueueStats } from "./queue/stats.ts";
-import { KV_LIMITS } from "./refusal.ts";
+import { changeDelayed, listDelayed, setPaused, triggerSchedule } from "./queue/steering.ts";
+import { invalidRequestError, KV_LIMITS } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
 import { watchStream } from "./watch_stream.ts";
 
@@ -162,13 +165,24 @@ export class ClusterKv implements DenoKv {
     return await this.atomic().enqueue(value, options).commit() as KvCommitResult;
   }
 
+  async cancelMessage(messageId: string, options?: KvQueueOptions): Promise<KvCommitResult> {
+    return await this.atomic().cancelMessage(messageId, options).commit() as KvCommitResult;
+  }
+
   async listenQueue(
-    handler: (value: never, delivery: KvDelivery) => unknown,
-    options: KvListenOptions = {},
+    given: (value: never, delivery: KvDelivery) => unknown,
+    givenOptions?: KvListenOptions,
   ): Promise<void> {
     const { closing } = this.#database;
     if (closing.aborted) throw new Error("Queue already closed");
+    const options = givenOptions === undefined ? {} : givenOptions;
     checkOptionNames(options, LISTEN_OPTIONS);
+    if (typeof given !== "function") throw invalidRequestError("handler");
+    // A handler for Deno KV may have a second parameter with a default value. It has no options.
+    const takesDelivery = given.length >= 2 || (given.length === 0 && givenOptions !== undefined);
+    const handler = takesDelivery
+      ? given
+      : (value: never) => Reflect.apply(given, undefined, [value]);
     const queue = this.#queueOf(options);
     await this.#database.use((connection) =>
       new Consumer({ connection: connection.forListener(), queue, handler, options, closing })
@@ -191,7 +205,7 @@ export class ClusterKv implements DenoKv {
   }
 
   async queueStats(options: KvQueueOptions = {}): Promise<KvQueueStats> {
-    checkOptionNames(options, STATS_OPTIONS);
+    checkOptionNames(options, QUEUE_OPTIONS);
     return await this.#database.use((connection) =>
       readQueueStats(connection, this.#queueOf(options, isQueueName))
     );
@@ -210,6 +224,31 @@ export class ClusterKv implements DenoKv {
     });
   }
 
+  delayedMessages<T>(options: KvQueueOptions = {}): AsyncIterableIterator<KvDelayedMessage<T>> {
+    checkOptionNames(options, QUEUE_OPTIONS);
+    return listDelayed(this.#database, this.#queueOf(options, isQueueName));
+  }
+
+  runDelayed(selection: KvDelayedSelection): Promise<number> {
+    return changeDelayed(this.#database, selection, "run");
+  }
+
+  discardDelayed(selection: KvDelayedSelection): Promise<number> {
+    return changeDelayed(this.#database, selection, "discard");
+  }
+
+  pauseQueue(options: KvQueueOptions = {}): Promise<void> {
+    return this.#setPaused(options, { isPaused: true });
+  }
+
+  resumeQueue(options: KvQueueOptions = {}): Promise<void> {
+    return this.#setPaused(options, { isPaused: false });
+  }
+
+  runSchedule(name: string): Promise<void> {
+    return triggerSchedule(this.#database, name);
+  }
+
   close(): Promise<void> {
     return this.#database.close();
   }
@@ -226,6 +265,12 @@ export class ClusterKv implements DenoKv {
     return this.#database.queue(queue === undefined ? queue : checkName(queue, isValid));
   }
 
+  async #setPaused(options: KvQueueOptions, state: { readonly isPaused: boolean }): Promise<void> {
+    checkOptionNames(options, QUEUE_OPTIONS);
+    const queue = this.#queueOf(options, isQueueName);
+    await this.#database.use((connection) => connection.write(setPaused(queue, state)));
+  }
+
   async #deleteInBatches(prefix: KvKey): Promise<void> {
     const keys = this.keys({ prefix }, { batchSize: KV_LIMITS.entries });
     for await (const batch of batchesOfStream(keys, DELETE_PREFIX_BATCH_LIMITS)) {
@@ -239,6 +284,5 @@ export class ClusterKv implements DenoKv {
 inheritFromDenoClass("Kv", ClusterKv);
 
 function rangeOfKey(key: KvKey): ReadRange {
-  const start = encodeKey(key);
-  return { start, end: `${start}\0`, limit: 1 };
+  return rangeOfEncodedKey(encodeKey(key));
 }

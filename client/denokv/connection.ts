@@ -19,10 +19,12 @@ import {
   type Watch,
   WATCH_OUTPUT,
 } from "@raftkv/core/kv-connect";
+import { ClusterClock } from "./cluster_clock.ts";
 import { type Bounds, writtenRangeOf } from "./key_range.ts";
 import { ReadMessage, touchesOf, WriteMessage } from "./messages.ts";
 import { PendingRanges } from "./pending_ranges.ts";
-import { checkLimit, KV_LIMITS } from "./refusal.ts";
+import { checkLimit } from "./refusal.ts";
+import { WriteGate } from "./write_gate.ts";
 
 /** Failures whose cause is the request itself. `Deno.Kv` reports these as a `TypeError`. */
 const INVALID_REQUEST_CODES: ReadonlySet<KvErrorCode> = new Set([
@@ -45,12 +47,22 @@ export interface ClientReference {
   readonly release: () => Promise<void>;
 }
 
-/** A write that is complete only once a `Blob` in one of its values has been read. */
-export interface UnfinishedWrite {
+/** A write that is complete only once the date is known, or a `Blob` in one of its values has been read. */
+interface UnfinishedWrite {
   readonly checks: readonly Check[];
-  /** Its mutations without their values. */
+  /** Its mutations, whose times may be wrong and whose values may be missing. */
   readonly mutations: readonly Mutation[];
+  /** The size to assume for the missing values. */
+  readonly missingBytes: number;
   readonly whole: Promise<AtomicWrite>;
+}
+
+/** A write that depends on reads, and so may take several attempts. */
+interface DependentWrite extends AtomicWrite {
+  /** The keys of queues on which it must keep its order with other such writes. */
+  readonly guardedKeys: readonly string[];
+  /** Sends the reads and the attempts, which wait for no other call of the handle. */
+  readonly run: (connection: Pick<Connection, "read" | "write">) => Promise<AtomicWriteOutput>;
 }
 
 /** How a write waits. `after` is the start of the watches that must see it. */
@@ -64,8 +76,11 @@ type TimedOutput = SnapshotReadOutput & { readonly asOf: string };
 /** The part of a connection that a queue's listener uses. */
 export type ListenerConnection = Pick<
   Connection,
-  "timers" | "random" | "dateMs" | "waitReason" | "read" | "readWithTime" | "write" | "watch"
+  "timers" | "random" | "clock" | "waitReason" | "read" | "readWithTime" | "write" | "watch"
 >;
+
+/** The handles of one client share its clock, so that a short-lived one need not ask for the date. */
+const clocks = new WeakMap<KvConnectClient, ClusterClock>();
 
 /**
  * Sends the reads, writes and watches of one database handle, and encodes and decodes their messages.
@@ -75,8 +90,7 @@ export class Connection {
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
   readonly random: () => number;
-  /** Returns milliseconds since 1970. */
-  readonly dateMs: () => number;
+  readonly clock: ClusterClock;
   /** Returns the reason why requests are being retried. */
   readonly waitReason: () => Error | undefined;
   readonly #client: KvConnectClient;
@@ -86,12 +100,17 @@ export class Connection {
   readonly #closed = new AbortController();
   readonly #writes = new PendingRanges();
   readonly #startingWatches = new PendingRanges();
+  readonly #gate = new WriteGate();
   #released: Promise<void> | undefined;
 
   constructor({ client, caller, release }: ClientReference, name: string) {
     this.timers = client.timers;
     this.random = client.random;
-    this.dateMs = () => client.timers.dateMs?.() ?? Date.now();
+    this.clock = clocks.getOrInsertComputed(client, () => {
+      // A read without ranges needs no permission.
+      const ask = () => client.read(name, new ReadMessage({}), { skipsQueue: true });
+      return new ClusterClock(client.timers, async () => decodeRead(await ask()).dateMs);
+    });
     this.waitReason = () => client.obstacle;
     this.#client = client;
     this.#caller = caller;
@@ -126,13 +145,17 @@ export class Connection {
   }
 
   /** Applies a write at most once. */
-  write(write: AtomicWrite | UnfinishedWrite): Promise<AtomicWriteOutput> {
+  write(write: AtomicWrite | UnfinishedWrite | DependentWrite): Promise<AtomicWriteOutput> {
     const ranges = (write.mutations ?? []).map(writtenRangeOf);
-    const output = this.#write(write, {
-      caller: this.#caller,
-      touches: () => touchesOf(write),
-      after: this.#startingWatches.endOfCallsIn(ranges),
-    });
+    const caller = this.#caller;
+    const after = this.#startingWatches.endOfCallsIn(ranges);
+    const send = (write: AtomicWrite | UnfinishedWrite) =>
+      this.#write(write, { caller, touches: () => touchesOf(write), after });
+    const read = (ranges: readonly ReadRange[]) =>
+      this.#read({ ranges }, { caller }).then(rangesOf);
+    const output = "run" in write
+      ? this.#gate.hold(write, () => write.run({ read, write: send }))
+      : this.#gate.pass(write, send);
     this.#writes.add(ranges, output);
     return output;
   }
@@ -142,15 +165,16 @@ export class Connection {
    * claim would expire behind an import.
    */
   forListener(): ListenerConnection {
-    const { timers, random, dateMs, waitReason } = this;
+    const { timers, random, clock, waitReason } = this;
+    const readWithTime = (ranges: readonly ReadRange[]) =>
+      this.#read({ ranges, withTime: true }, { skipsQueue: true }) as Promise<TimedOutput>;
     return {
       timers,
       random,
-      dateMs,
+      clock,
       waitReason,
-      read: (ranges) => this.#read({ ranges }, { skipsQueue: true }).then(rangesOf),
-      readWithTime: (ranges) =>
-        this.#read({ ranges, withTime: true }, { skipsQueue: true }) as Promise<TimedOutput>,
+      read: (ranges) => readWithTime(ranges).then(rangesOf),
+      readWithTime,
       write: (write) => this.#write(write, { skipsQueue: true }),
       watch: (keys, signal) => this.#watchKeys(keys, signal),
     };
@@ -208,9 +232,13 @@ export class Connection {
       for (const bound of [start, end]) checkLimit(bound, "readKeyBytes");
     }
     this.#closed.signal.throwIfAborted();
-    const output = await this.#client.read(this.#name, new ReadMessage(request), options)
-      .catch(rethrowInvalidRequestAsTypeError);
-    return types.isUint8Array(output) ? SNAPSHOT_READ_OUTPUT.decode(output) : output;
+    const sent = request.withTime ? this.clock.reading() : null;
+    const output = decodeRead(
+      await this.#client.read(this.#name, new ReadMessage(request), options)
+        .catch(rethrowInvalidRequestAsTypeError),
+    );
+    if (sent !== null && output.dateMs !== undefined) this.clock.adjust(output.dateMs, sent);
+    return output;
   }
 
   async #write(
@@ -219,14 +247,23 @@ export class Connection {
   ): Promise<AtomicWriteOutput> {
     this.#closed.signal.throwIfAborted();
     const isUnfinished = "whole" in write;
-    const message = new WriteMessage(write, isUnfinished ? KV_LIMITS.valueBytes : 0);
+    const message = new WriteMessage(write, isUnfinished ? write.missingBytes : 0);
     const whole = isUnfinished
       ? Promise.all([write.whole, after]).then(([whole]) => new WriteMessage(whole))
       : after?.then(() => message);
-    const output = await this.#client.write(this.#name, message, { ...options, whole })
+    const sent = this.clock.isUsed ? this.clock.reading() : null;
+    const response = await this.#client.write(this.#name, message, { ...options, whole })
       .catch(rethrowInvalidRequestAsTypeError);
-    return types.isUint8Array(output) ? ATOMIC_WRITE_OUTPUT.decode(output) : output;
+    const output: AtomicWriteOutput = types.isUint8Array(response)
+      ? ATOMIC_WRITE_OUTPUT.decode(response)
+      : response;
+    if (sent !== null && output.dateMs !== undefined) this.clock.adjust(output.dateMs, sent);
+    return output;
   }
+}
+
+function decodeRead(response: object): SnapshotReadOutput {
+  return types.isUint8Array(response) ? SNAPSHOT_READ_OUTPUT.decode(response) : response;
 }
 
 function rangesOf({ ranges = [] }: SnapshotReadOutput): readonly ReadRangeOutput[] {

@@ -18,7 +18,7 @@ export class Database {
 
   constructor(connection: Connection) {
     this.connection = connection;
-    this.#defaultQueue = this.queueWithDate(undefined, connection.dateMs);
+    this.#defaultQueue = this.#createQueue(undefined);
   }
 
   /** Aborted as soon as `close` is called. */
@@ -28,14 +28,7 @@ export class Database {
 
   /** Returns a queue; the default one without a name. */
   queue(name: string | undefined): Queue {
-    return name === undefined
-      ? this.#defaultQueue
-      : this.queueWithDate(name, this.connection.dateMs);
-  }
-
-  /** Returns a queue whose times follow another clock than the program's. */
-  queueWithDate(name: string | undefined, dateMs: () => number): Queue {
-    return new Queue(name, { dateMs, nextSerial: () => this.#serial++ });
+    return name === undefined ? this.#defaultQueue : this.#createQueue(name);
   }
 
   /**
@@ -74,5 +67,10 @@ export class Database {
   /** @throws {Error} if the database is closed */
   checkOpen(): void {
     if (this.closing.aborted) throw badResourceError("The database is closed");
+  }
+
+  #createQueue(name: string | undefined): Queue {
+    const { clock } = this.connection;
+    return new Queue(name, { dateMs: () => clock.dateMs(), nextSerial: () => this.#serial++ });
   }
 }

@@ -112,7 +112,7 @@ export interface KvCommitError {
 export interface KvQueueOptions {
   /**
    * The name of the queue, with the rules of a database's name; the default queue if not given.
-   * `queueStats` and `failedMessages` also take `cron:NAME` for the runs of a schedule.
+   * The methods that show or steer a queue also take `cron:NAME` for the runs of a schedule.
    */
   queue?: string | undefined;
 }
@@ -128,6 +128,16 @@ export interface KvEnqueueOptions extends KvQueueOptions {
   backoffSchedule?: readonly number[];
   /** Up to ten keys that are set to the message when its last attempt has failed. */
   keysIfUndelivered?: readonly KvKey[];
+  /**
+   * Extension: a name of up to 256 characters. The message replaces the waiting one with that id in its
+   * queue. If that one is running, it finishes first, and loses its retries and its repetition.
+   */
+  messageId?: string | undefined;
+  /**
+   * Extension: the interval in milliseconds at which a message with an id is due again, whether a run
+   * succeeds or fails. Times that pass during a run and its retries are skipped.
+   */
+  repeatMs?: number | undefined;
 }
 
 /** Extension: the options of `listenQueue`. */
@@ -139,11 +149,16 @@ export interface KvListenOptions extends KvQueueOptions {
    * may take its messages; 10,000 if not given. It does not limit the time of a handler.
    */
   leaseMs?: number;
+  /**
+   * Milliseconds after which a handler's signal aborts with a `TimeoutError`, its attempt has failed,
+   * and the listener no longer waits for it. There is no limit if not given.
+   */
+  timeoutMs?: number;
   /** Stops the listener from taking more messages. Running handlers may finish. */
   signal?: AbortSignal;
   /**
    * Called with errors that do not stop the listener, such as what a handler throws, why its
-   * result was discarded, or why the listener has not started within `timeoutMs`. If not given,
+   * result was discarded, or why the listener has not started in time. If not given,
    * errors are logged to the console. If it throws, the listener stops, and rejects with that.
    */
   onError?: (error: unknown) => void;
@@ -156,7 +171,7 @@ export interface KvDelivery {
   /**
    * Aborted with a `ClaimLostError` when the listener may have lost its claim on the message, so
    * that another may get it. Aborted with an `AbortError` when the database is closed or
-   * `listenQueue` fails. If the handler has read this property, and returns only after the abort,
+   * `listenQueue` fails, and with a `TimeoutError` after `timeoutMs`. If the handler has read this property, and returns only after the abort,
    * the delivery does not count as a success.
    */
   readonly signal: AbortSignal;
@@ -174,7 +189,42 @@ export interface KvQueueStats {
   failed: number;
   /** The time since which the oldest ready message waits; null if there is none. */
   readySince: Date | null;
+  /** Present while the queue is paused. */
+  isPaused?: true;
+  /** Present for the queue of a schedule. */
+  schedule?: KvSchedule;
 }
+
+/** Extension: the state of a schedule. */
+export interface KvSchedule {
+  /** The cron expression of the copy that has started last. */
+  expression: string;
+  /** Its time zone. */
+  timeZone: string;
+  /** The first due time that is not enqueued yet; null if it is unknown. */
+  nextAt: Date | null;
+  /** Whether that time passed 30 seconds ago or more, and the schedule is not paused. */
+  isOverdue: boolean;
+  /** The last attempt that has ended, with its error or null; null if there is none. */
+  lastRun: { dueAt: Date; endedAt: Date; error: string | null } | null;
+}
+
+/** Extension: a message that is not due yet. */
+export interface KvDelayedMessage<T> extends KvEntry<T> {
+  /** The time at which it is due. */
+  dueAt: Date;
+  /** The number of attempts that have failed. */
+  attempts: number;
+  /** The error of the last attempt, as text; null if that has not failed. */
+  error: string | null;
+  /** Its id, if it has one. */
+  messageId: string | null;
+  /** Its interval, if it repeats. */
+  repeatMs: number | null;
+}
+
+/** Extension: selects one delayed message by the `key` that `delayedMessages` gave, or all of a queue. */
+export type KvDelayedSelection = { key: KvKey } | KvQueueOptions & { all: true };
 
 /** A message whose last attempt has failed. Deleting its key removes it. */
 export interface KvFailedMessage<T> extends KvEntry<T> {
@@ -192,7 +242,7 @@ export interface KvFailedMessage<T> extends KvEntry<T> {
 /** Extension: the options of `cron`. */
 export interface KvCronOptions
   extends
-    Pick<KvListenOptions, "leaseMs" | "signal" | "onError">,
+    Pick<KvListenOptions, "leaseMs" | "timeoutMs" | "signal" | "onError">,
     Pick<KvEnqueueOptions, "backoffSchedule"> {
   /** The time zone of the schedule, such as `Europe/Berlin`; UTC if not given. */
   timeZone?: string;
@@ -244,9 +294,11 @@ export interface AtomicOperation {
   deletePrefix(prefix: KvKey): this;
   /**
    * Adds a message to a queue. Each message counts towards the limit of mutations, and so does each
-   * queue that gets any.
+   * queue that gets any. A `messageId` counts as one check and three mutations.
    */
   enqueue(value: unknown, options?: KvEnqueueOptions): this;
+  /** Extension: cancels the message with an id, if there is one. A running one still finishes. */
+  cancelMessage(messageId: string, options?: KvQueueOptions): this;
   /** Commits the operation. Resolves to `{ ok: false }` if a check did not hold. */
   commit(): Promise<KvCommitResult | KvCommitError>;
 }
@@ -369,8 +421,20 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   enqueue(value: unknown, options?: KvEnqueueOptions): Promise<KvCommitResult>;
 
   /**
-   * Calls `handler` with messages of a queue. Each message goes to one listener, but several may
-   * get it while the store is full. It is delivered again if the handler throws, or if its listener
+   * Extension: cancels the message with an id, if there is one. A running one still finishes.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.enqueue("ada", { messageId: "check/ada", delay: 60_000, repeatMs: 60_000 });
+   * await db.cancelMessage("check/ada");
+   * ```
+   */
+  cancelMessage(messageId: string, options?: KvQueueOptions): Promise<KvCommitResult>;
+
+  /**
+   * Calls `handler` with messages of a queue. Each message goes to one listener.
+   * It is delivered again if the handler throws, or if its listener
    * dies or loses its claim (see `leaseMs`), as long as it has attempts left. The listener waits
    * through outages, also at its start.
    *
@@ -391,15 +455,14 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   ): Promise<void>;
   /**
    * This overload also accepts a handler whose second parameter has a default value, which then
-   * applies. A handler gets the {@linkcode KvDelivery} only if its `length` is at least 2, so
-   * neither of its first two parameters may have a default value. One that is merely optional
-   * counts towards the `length`.
+   * applies. A handler gets the {@linkcode KvDelivery} if its `length` is at least 2, or if that is 0
+   * and the call has options. A parameter that is merely optional counts towards the `length`.
    *
    * @example
    * ```ts
    * declare const db: DenoKv;
    * const greet = (name = "you", greeting = "Hello") => console.info(greeting, name);
-   * await db.listenQueue(greet, { signal: AbortSignal.timeout(100) });
+   * await db.listenQueue((name) => greet(name), { signal: AbortSignal.timeout(100) });
    * ```
    */
   listenQueue(
@@ -446,6 +509,75 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   failedMessages<T = unknown>(
     options?: KvListOptions & KvQueueOptions,
   ): KvCursorIterator<KvFailedMessage<T>>;
+
+  /**
+   * Extension: reads the messages that are not due yet: first those without an id, each kind by time.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * for await (const { dueAt, error } of db.delayedMessages()) console.info(dueAt, error);
+   * ```
+   */
+  delayedMessages<T = unknown>(
+    options?: KvQueueOptions,
+  ): AsyncIterableIterator<KvDelayedMessage<T>>;
+
+  /**
+   * Extension: makes delayed messages due now. Resolves to their number.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.runDelayed({ all: true, queue: "webhooks" });
+   * ```
+   */
+  runDelayed(selection: KvDelayedSelection): Promise<number>;
+
+  /**
+   * Extension: deletes delayed messages, which ends their repetition. Resolves to their number.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * for await (const { key } of db.delayedMessages()) await db.discardDelayed({ key });
+   * ```
+   */
+  discardDelayed(selection: KvDelayedSelection): Promise<number>;
+
+  /**
+   * Extension: stops all listeners of a queue or schedule from taking messages. Running ones finish.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.pauseQueue({ queue: "cron:report" });
+   * ```
+   */
+  pauseQueue(options?: KvQueueOptions): Promise<void>;
+
+  /**
+   * Extension: ends a pause.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.resumeQueue({ queue: "cron:report" });
+   * ```
+   */
+  resumeQueue(options?: KvQueueOptions): Promise<void>;
+
+  /**
+   * Extension: asks for one more run of a schedule, as soon as no earlier run is left. Rejects if
+   * no program has started that schedule.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.runSchedule("report").catch(console.info);
+   * ```
+   */
+  runSchedule(name: string): Promise<void>;
 
   /**
    * Extension: runs `handler` once in the cluster for each time at which a cron expression is due, however

@@ -23,6 +23,8 @@ export type {
   KvCronOptions,
   KvCronRun,
   KvCursorIterator,
+  KvDelayedMessage,
+  KvDelayedSelection,
   KvDelivery,
   KvEnqueueOptions,
   KvEntry,
@@ -38,8 +40,10 @@ export type {
   KvQueueOptions,
   KvQueueStats,
   KvReadOptions,
+  KvSchedule,
   KvSetOptions,
   KvWatchPrefixOptions,
 } from "./deno_kv.ts";
 export { KvU64 } from "./kv_u64.ts";
 export { openKv, type OpenKvOptions } from "./open_kv.ts";
+export { RetryAfterError, UnrecoverableError } from "./queue/errors.ts";

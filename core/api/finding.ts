@@ -28,7 +28,8 @@ export interface Finding {
     | "disk"
     | "sync"
     | "backup"
-    | "open_port";
+    | "open_port"
+    | "queue";
   /** `critical` if requests fail already or will within days, or if data is at risk. */
   readonly level: "warning" | "critical";
   /** What is wrong, as a sentence for the operator. */

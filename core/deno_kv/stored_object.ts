@@ -11,6 +11,7 @@ import { DecodeError } from "../codec/decode_error.ts";
 import { readUtf8, toUtf8BinaryString } from "../codec/utf8.ts";
 import { type EncodedValue, unwrapOpaque, wrapOpaque } from "../kv/records/deno_value.ts";
 import { ENCODING } from "../kv_connect/constants.ts";
+import type { KeyPart } from "../kv_connect/tuple.ts";
 import { isPrimitive, type Primitive, type Token } from "./token.ts";
 import { V8_FORMAT_TAGS } from "./v8_format.ts";
 import { V8Reader } from "./v8_reader.ts";
@@ -25,6 +26,11 @@ export interface StoredObjectProperties {
    * to an object outside itself.
    */
   property(name: string): EncodedValue | null;
+  /**
+   * Returns a property that is an array of keys, and no keys if the property is missing. Null if it has
+   * another form, or refers to an object that occurred before.
+   */
+  keys(name: string): readonly (readonly KeyPart[])[] | null;
   /**
    * Returns the encoded object without the named properties. Only those with primitive values are
    * removed, and the rest is unchanged.
@@ -60,6 +66,11 @@ function storedObjectFromJson(json: unknown): StoredObjectProperties | null {
   return {
     primitive: (name) => isPrimitive(properties.get(name)) ? properties.get(name) : undefined,
     property: (name) => properties.has(name) ? encoded(properties.get(name)) : null,
+    keys(name) {
+      const keys = properties.has(name) ? properties.get(name) : [];
+      const isKey = (key: unknown) => Array.isArray(key) && key.every(isPrimitiveKeyPart);
+      return Array.isArray(keys) && keys.every(isKey) ? keys : null;
+    },
     without(names) {
       const kept = [...properties].filter(([name, value]) =>
         !names.includes(name) || !isPrimitive(value)
@@ -106,6 +117,7 @@ function storedObjectFromV8(serialized: Uint8Array): StoredObjectProperties | nu
       const property = named(name);
       return property === undefined ? null : encodePropertyValue(property);
     },
+    keys: (name) => keysOfTokens(named(name)?.tokens ?? []),
     // Only objects have ordinals, so the references of the other properties stay valid.
     without(names) {
       const kept = properties.filter(({ name, tokens }) =>
@@ -115,6 +127,27 @@ function storedObjectFromV8(serialized: Uint8Array): StoredObjectProperties | nu
       return wrapOpaque(concatBytes([head, ...kept.map(({ bytes }) => bytes), end]), ENCODING.v8);
     },
   };
+}
+
+function keysOfTokens(tokens: readonly Token[]): KeyPart[][] | null {
+  const keys: KeyPart[][] = [];
+  let depth = 0;
+  for (const token of tokens) {
+    if (isPrimitive(token)) {
+      if (depth !== 2 || !isPrimitiveKeyPart(token)) return null;
+      keys.at(-1)!.push(token);
+    } else if (token.kind === "end") depth--;
+    else if (token.kind === "array" && depth < 2) {
+      if (++depth === 2) keys.push([]);
+    } else if (token.kind === "binary" && token.type === "Uint8Array" && depth === 2) {
+      keys.at(-1)!.push(token.bytes);
+    } else return null;
+  }
+  return keys;
+}
+
+function isPrimitiveKeyPart(part: unknown): part is NonNullable<Primitive> {
+  return ["string", "number", "bigint", "boolean"].includes(typeof part);
 }
 
 /** Yields the properties of the outermost object, whose start the reader has read. */

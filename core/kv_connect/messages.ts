@@ -71,7 +71,7 @@ export interface SnapshotRead {
   readonly ranges?: readonly ReadRange[];
   /** RaftKV extension: the versionstamp as of which to read the entries; the present if not given. */
   readonly asOf?: string;
-  /** RaftKV extension: whether the response is to have `asOf` and `dateMs`. */
+  /** RaftKV extension: whether the response is to have `asOf` and `dateMs`, as it does without ranges. */
   readonly withTime?: boolean;
   /** RaftKV extension: whether values may have the encodings `json` and `text`. */
   readonly takesJson?: boolean;
@@ -159,7 +159,7 @@ export interface Mutation {
   readonly value?: KvValue;
   /** One of {@linkcode MUTATION_TYPE}. */
   readonly mutationType?: number;
-  /** The time at which the key expires, by the client's clock; 0 and -1 for never. */
+  /** The time at which the key expires, in milliseconds since 1970; 0 and -1 for never. */
   readonly expireAtMs?: number;
   /** The lower bound for the result of a sum, in V8's format. */
   readonly sumMin?: Uint8Array;
@@ -210,6 +210,8 @@ export interface AtomicWriteOutput {
   readonly versionstamp?: string;
   /** The indexes of the checks that do not hold. */
   readonly failedChecks?: readonly number[];
+  /** RaftKV extension: the date of a majority, as in {@linkcode SnapshotReadOutput}. */
+  readonly dateMs?: number;
 }
 
 /** The protobuf codec of {@linkcode AtomicWriteOutput}. */
@@ -219,6 +221,7 @@ export const ATOMIC_WRITE_OUTPUT: MessageCodec<AtomicWriteOutput> = createMessag
   status: [1, "integer"],
   versionstamp: [2, "binary"],
   failedChecks: [4, "packed"],
+  dateMs: [101, "integer"],
 });
 
 /** A key to watch. */

@@ -172,3 +172,35 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} lacks the newest backup key, and writes nothing to the bucket"
+      - alert: RaftKVQueueStuck
+        expr: >-
+          min by (job, queue) (raftkv_queue_oldest_ready_age_seconds) > 300
+          unless max by (job, queue) (raftkv_queue_paused) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Messages of {{ $labels.queue }} wait too long: add a listener"
+      - alert: RaftKVQueueFailures
+        expr: min by (job, queue) (raftkv_queue_messages{state="failed"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Messages have failed for good: run raftkv queue show {{ $labels.queue }}"
+      - alert: RaftKVQueuePaused
+        expr: min by (job, queue) (raftkv_queue_paused) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.queue }} is still paused: raftkv queue resume ends that"
+      - alert: RaftKVScheduleOverdue
+        expr: min by (job, queue) (raftkv_schedule_overdue_seconds) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The schedule {{ $labels.queue }} is overdue: raftkv health says why"
+      - alert: RaftKVQueueMetricsIncomplete
+        expr: min by (job) (raftkv_queue_metrics_incomplete) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} has queues that no alert covers: use raftkv queue list"

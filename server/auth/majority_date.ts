@@ -36,10 +36,11 @@ export function ownDateUnlessOutvotedMs(
  * reported. So a clock that is ahead is never believed, also not just after a start.
  */
 export function majorityDateMs(
-  { configuration, reports }: MemberClocks,
+  { id: ownId, configuration, reports }: MemberClocks & { readonly id: NodeId },
   clock: Clock,
 ): number | undefined {
   const dateMs = quorumValue(configuration, (id) => {
+    if (id === ownId) return clock.dateMs();
     const report = reports.get(id);
     return report === undefined ? -Infinity : report.timeMs + clock.nowMs() - report.receivedMs;
   });

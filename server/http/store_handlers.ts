@@ -131,7 +131,8 @@ async function replyInChunks(
   const body = await openChunkedBody(c, chunks, {
     view,
     waitMsMax: call.timeoutMs,
-    check: () => service.guard.check(caller, permissionsNeededBy(call)),
+    check: () =>
+      service.guard.check(caller, permissionsNeededBy(call, { guard: service.guard, caller })),
   }).catch(rethrowTimeoutAsOverloaded);
   return replyBytes(c, body, options);
 }

@@ -20,6 +20,7 @@ import {
   VOUCHED,
 } from "@raftkv/core/kv";
 import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
+import { permissionsToPropose } from "../auth/undelivered_keys.ts";
 import { Semaphore } from "../flow/mod.ts";
 import { authorizeAndRunCall } from "../service/calls/service_call.ts";
 import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
@@ -81,7 +82,8 @@ export class AtomicWrites {
       const result = await this.#proposeOrQueue(call, command)
         .catch((thrown) => this.#rethrowWithDetails(call, command, thrown));
       this.#revision = Math.max(this.#revision, result.revision);
-      return toAtomicWriteOutput(result);
+      const dateMs = call.isDenoClient ? undefined : this.#node.service.majorityDateMs();
+      return { ...toAtomicWriteOutput(result), ...dateMs && { dateMs } };
     } finally {
       this.#pending--;
     }
@@ -115,11 +117,12 @@ export class AtomicWrites {
     const { guard, events } = service;
     if (checksMutations) await events.reached(this.#revision, { waitMsMax: ATTEMPT_TIMEOUT_MS });
     const faultOf = () => checksMutations ? machine.faultOf(command) : null;
+    const needs = () => permissionsToPropose(command, { guard, caller: call.caller });
     const needsConfirmingRead = service.status().leaderId === null ||
       faultOf() !== null ||
-      (guard.isEnforced && guard.check(call.caller, permissionsOf(command)) !== null);
+      (guard.isEnforced && guard.check(call.caller, needs()) !== null);
     if (!needsConfirmingRead) return;
-    const fault = await readLinearizably(call, { needs: permissionsOf(command), respond: faultOf })
+    const fault = await readLinearizably(call, { needs: needs(), respond: faultOf })
       .catch(
         (thrown) => {
           throw thrown instanceof ApiError
@@ -162,11 +165,11 @@ export class AtomicWrites {
    * write with an idempotency key is not checked, since it may be a retry.
    */
   async #checkQuota(call: DatabaseCall, command: AtomicWriteCommand): Promise<void> {
-    const { service } = this.#node;
+    const { service, machine } = this.#node;
     if (
       service.memory.level === "ok" || command.once !== undefined || growthBytesOf(command) === 0
     ) return;
-    const respond = () => service.memory.level === "full";
+    const respond = () => service.memory.level === "full" && !machine.isExchange(command);
     const isFull = await readLinearizably(call, { needs: permissionsOf(command), respond }).catch(
       () => false,
     );

@@ -149,7 +149,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
   ) {
     this.#wanted = wanted;
     this.#store = store;
-    const { asOf, withTime, takesJson } = wanted[0]?.request ?? {};
+    const { asOf, withTime, takesJson } = wanted[0]?.request ?? { withTime: true };
     this.#call = { ...call, takesJson };
     const revision = requireReadableRevision(store, asOf ? revisionOf(asOf) : undefined);
     this.#revision = asOf ? { revision } : {};

@@ -108,6 +108,7 @@ function createStoreApi(
     replica,
     node,
     store,
+    keys: machine,
     quota,
     tokens,
     idempotencyKeys: machine,

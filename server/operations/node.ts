@@ -14,12 +14,12 @@ export const node = storeOperation("node", {
     kind: "node",
     needs: { kind: "token" },
     respond: (service, caller) => {
-      const { host, events: { revision, compactRevision }, monitor, guard } = service;
+      const { events: { revision, compactRevision }, monitor, guard } = service;
       const token = guard.isEnforced ? guard.tokenOf(caller) : undefined;
       const response: NodeAnswer = {
         revision,
         compactRevision,
-        timeMs: host.clock.dateMs(),
+        timeMs: Math.round(guard.dateMs()),
         idleMs: monitor.idleMs,
         permissions: permissionsOf(guard, caller),
         ...token && { tokenName: token.name },

@@ -77,6 +77,7 @@ export const INVARIANT_NAMES = {
   oneRestore: "I105 a restore begins one store, and none beside the old one",
   keptFiles: "I106 a restore deletes no file",
   founding: "I107 no empty store begins beside backups",
+  jobs: "I108 a repeating message runs until its end, never early, and not in a pause",
 } as const;
 
 /** The key of an invariant in {@linkcode INVARIANT_NAMES}. */
@@ -188,6 +189,7 @@ export const KV_NODE_COVERAGE_MARKS = [
   "a holder loses its lock",
   "a listener dies with a message",
   "a copy of a schedule dies in a run",
+  "a handler's signal ends its hang",
   "a watch of a prefix resumes within a write",
   "a message uses up its attempts",
   "a program with one kind of call outlives its node",

@@ -5,7 +5,9 @@ import { assertEquals, assertGreater } from "@std/assert";
 import { denoSocketOpener } from "@raftkv/client/runtime";
 import { openKv } from "@raftkv/denokv";
 import { runOrThrow } from "../../tools/run.ts";
+import { drain } from "../support/client/failed_messages.ts";
 import { Cluster } from "../support/harness/processes/cluster.ts";
+import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";
 import { historyOf, LAST_RELEASE, withRelease } from "./release.ts";
 
@@ -99,5 +101,45 @@ Deno.test(
       const changes = kv.watchPrefix(["changed"], { after }).getReader();
       assertEquals((await changes.read()).done, false);
       await changes.cancel();
+    }),
+);
+
+const LISTENER = `
+  import { openKv } from "@raftkv/denokv";
+  await using kv = await openKv(common);
+  const stop = new AbortController();
+  await kv.listenQueue((job) => {
+    if (job !== "retried") Deno.exit(1);
+    checks++;
+    stop.abort();
+  }, { leaseMs: 100, signal: stop.signal });
+`;
+
+Deno.test(
+  "[system] a listener of the last release takes today's retries, and leaves messages with ids alone",
+  needs(historyOf(LAST_RELEASE)),
+  () =>
+    withRelease(LAST_RELEASE, async ({ directory }) => {
+      await using cluster = await Cluster.startSteady();
+      const options = { endpoints: cluster.urls, timeoutMs: 60_000 };
+      await using kv = await openKv(options);
+      await kv.enqueue("claimed", { messageId: "a" });
+      await kv.enqueue("retried", { backoffSchedule: [3_600_000] });
+      {
+        await using dying = await openKv(options);
+        const handle = (job: string) =>
+          job === "claimed" ? new Promise(() => {}) : Promise.reject("No");
+        void dying.listenQueue(handle, { leaseMs: 100, onError() {} });
+        await until("the retry", async () => (await kv.queueStats()).delayed === 1);
+      }
+      await kv.enqueue("waiting", { messageId: "b" });
+      assertEquals(await kv.runDelayed({ all: true }), 1);
+      await Deno.writeTextFile(
+        `${directory}/program.ts`,
+        `${PRELUDE}${LISTENER}console.log(checks);`,
+      );
+      const args = ["run", "--quiet", "--no-check", "--allow-all", "program.ts", ...cluster.urls];
+      assertEquals(parseInt(await runOrThrow(Deno.execPath(), args, { cwd: directory })), 1);
+      assertEquals((await drain(kv)).sort(), ["claimed", "waiting"]);
     }),
 );

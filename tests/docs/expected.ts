@@ -88,6 +88,7 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
   { document: "docs/guides/deno-kv.md", has: "kv.count(", prints: /^1\n$/ },
   { document: "docs/guides/queues.md", has: "listenQueue(", prints: /^Welcome, bob\n$/ },
   { document: "docs/guides/deno-kv.md", has: "kv.watchPrefix<", prints: /^tea 12\n$/ },
+  { document: "docs/guides/queues.md", has: "cancelMessage(", prints: /^0\n$/ },
   { document: "docs/guides/queues.md", has: "notify()", prints: /^true false\n$/ },
   {
     document: "docs/guides/queues.md",

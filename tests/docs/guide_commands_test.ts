@@ -77,6 +77,11 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
     by: { file: "tests/docs/web_guide_test.ts", says: "web-frameworks.md" },
   })),
   { document: "docs/guides/deno-kv.md", has: " --preload ", by: PRELOAD },
+  {
+    document: "docs/guides/deno-kv.md",
+    has: "kvdex(",
+    by: { file: "tests/docs/kvdex_test.ts", says: "kvdex(" },
+  },
   { document: "docs/guides/deno-kv.md", has: "cat > app.ts", by: MOVED_PROGRAM },
   { document: "docs/guides/deno-kv.md", has: "raftkv import", by: MOVED_PROGRAM },
   { document: "docs/guides/deno-kv.md", has: "raftkv proxy", by: MOVED_PROGRAM },

@@ -3,7 +3,8 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
-import { listQueues, readFailedMessagePage } from "@raftkv/denokv/queues";
+import { listQueues } from "@raftkv/core/queues";
+import { readFailedMessagePage } from "@raftkv/denokv/queues";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
 import { withNode } from "../cli/in_process_node.ts";
 import { drain, failAll, listen } from "../support/client/failed_messages.ts";
@@ -29,7 +30,7 @@ Deno.test("100,000 failed queue messages are paged without loading them all, and
       },
     });
     const store = queueStoreOf(client);
-    const [state] = await listQueues(store, { readable: [""], dateMs: Date.now() });
+    const { queues: [state] } = await listQueues(store, { readable: [""], dateMs: Date.now() });
     const { messages } = await readFailedMessagePage(store, "default", { limit: 20 });
     assertEquals([state?.failed, messages.length], [MESSAGES, 20]);
     assertLess(receivedBytes, 20_000);

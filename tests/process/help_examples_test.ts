@@ -79,15 +79,19 @@ async function prepare(directory: string, cluster: Cluster): Promise<Record<stri
   };
 }
 
-/** Lets a message of the default queue fail, and returns its id in place of the help's. */
+/** Adds a schedule, lets a message of the default queue fail, and returns its id in place of the help's. */
 async function prepareQueue(cluster: Cluster): Promise<Record<string, string>> {
   await using kv = await openKv({ endpoints: cluster.urls });
   await using client = connect({ endpoints: cluster.urls });
+  await kv.set(["raftkv:queue", "named", "cron:report", "schedule"], {
+    schedule: "@daily UTC",
+    throughMs: 0,
+  });
   await drain(kv);
   await failAll(kv, ["job"]);
   const { messages } = await readFailedMessagePage(queueStoreOf(client), "default", { limit: 1 });
   // No terminal answers the question here.
-  return { "mjn3k2xq-4f-1a2": `${messages[0]!.id} --yes` };
+  return { "mjn3k2xq-4f-1a2": `${messages[0]!.id} --yes`, "cron:report": "cron:report --yes" };
 }
 
 /** Writes the keys that the program may wait for until it prints something, then presses Ctrl-C. */

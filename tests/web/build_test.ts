@@ -7,7 +7,7 @@ import { slow } from "../support/needs.ts";
 
 const EXPECTED = {
   dashboard: {
-    kilobytes: 81,
+    kilobytes: 86,
     packages: [
       "@codemirror",
       "@lezer",

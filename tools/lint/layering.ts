@@ -29,6 +29,7 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
   "web/dashboard": [
     "core/api",
     "core/deno-kv",
+    "core/queues",
     "client/bulk",
     "client/namespace",
     "client/node-connection",

@@ -37,13 +37,16 @@ export interface HealthReport {
   readonly splits: readonly SplitBrain[];
 }
 
-/** Builds the health report from the responses that {@linkcode survey} has collected. */
-export function buildHealthReport({ given, found }: Survey): HealthReport {
+/** Builds the health report from the responses that {@linkcode survey} has collected, and the findings about the store's queues. */
+export function buildHealthReport(
+  { given, found }: Survey,
+  ofQueues: readonly Finding[] = [],
+): HealthReport {
   const views = [...respondingNodeViews(given), ...found];
   const splits = findSplitBrains(views);
   const nodes = given.map((result): NodeHealth => {
     if ("error" in result) return result;
-    const own = findingsWithBrokenLinks(result, views);
+    const own = [...findingsWithBrokenLinks(result, views), ...ofQueues];
     return {
       endpoint: result.endpoint,
       ...result.health,

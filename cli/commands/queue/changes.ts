@@ -1,13 +1,14 @@
-// `raftkv queue retry` and `raftkv queue discard`.
+// `raftkv queue retry`, `run` and `discard`.
 
+import type { Client } from "@raftkv/client";
+import { isSchedulePath } from "@raftkv/core/queues";
 import {
-  discardFailed,
-  type FailedMessageCounts,
-  type FailedMessageSelection,
-  type QueueStore,
-  readFailedMessageEntry,
-  retryFailed,
-  type RetryOrDiscardOptions,
+  type ChangeCounts,
+  changeMessages,
+  type ChangeOptions,
+  type MessageSelection,
+  type MessageState,
+  readMessageEntry,
 } from "@raftkv/denokv/queues";
 import type { Invocation } from "../../command.ts";
 import { openCommandClient } from "../../connect/connection.ts";
@@ -18,86 +19,91 @@ import { listenForStop } from "../../stop_signal.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { printable } from "../../terminal/printable.ts";
 import { withProgress } from "../../terminal/progress.ts";
-import { queueStoreOf, readQueueStateOrThrow } from "./store.ts";
+import { runScheduleNow } from "./controls.ts";
+import { type OpenQueue, openQueue } from "./store.ts";
 
-/** The failed messages that the command line selects, and their number. */
-type SelectedFailedMessages = FailedMessageSelection & { readonly count: number };
+/** The messages that the command line selects, and their number. */
+type SelectedMessages = MessageSelection & Omit<OpenQueue, "state"> & { readonly count: number };
 
 /** Retries failed messages. It fails if one of them cannot be retried. */
-export async function retry(invocation: Invocation<"all">): Promise<ExitCode> {
+export function retry(invocation: Invocation<"all">): Promise<ExitCode> {
+  return makeReady(invocation, "failed");
+}
+
+/** Runs delayed messages now. For a schedule without a selection, it asks for a run. */
+export function run(invocation: Invocation<"all">): Promise<ExitCode> {
+  const { positionals: [path = "", ...ids], flags } = invocation;
+  const isForSchedule = isSchedulePath(path) && ids.length === 0 && !flags.has("all");
+  return isForSchedule ? runScheduleNow(invocation, path) : makeReady(invocation, "delayed");
+}
+
+async function makeReady(invocation: Invocation<"all">, state: MessageState): Promise<ExitCode> {
   const { output } = invocation;
   await using client = openCommandClient(invocation, { isLong: true, isBulk: true });
-  const store = queueStoreOf(client);
-  const selected = await selectFailedMessages(invocation, store);
-  const { changed, gone, unreadable } = await runChangeWithProgress(invocation, {
-    total: selected.count,
-    work: (options) => retryFailed(store, selected, { ...options, dateMs: Date.now() }),
-  });
-  const text = `retried ${countWithNoun(changed, "message")}`;
-  await output.result({ json: { retried: changed, gone, unreadable }, text });
+  const selected = await selectMessages(invocation, { client, state });
+  const { changed, gone, unreadable } = await changeWithProgress(invocation, selected, "run");
+  const verb = state === "failed" ? "retried" : "released";
+  const text = `${verb} ${countWithNoun(changed, "message")}`;
+  await output.result({ json: { [verb]: changed, gone, unreadable }, text });
   if (unreadable === 0) return EXIT.ok;
   await output.note(`left ${countWithNoun(unreadable, "message")} that no listener can read`);
   return EXIT.failed;
 }
 
-/** Deletes failed messages, once the user has agreed. */
-export async function discard(invocation: Invocation<"all" | "yes">): Promise<ExitCode> {
-  const { output } = invocation;
+/** Deletes failed or delayed messages, once the user has agreed. */
+export async function discard(
+  invocation: Invocation<"all" | "yes" | "delayed">,
+): Promise<ExitCode> {
+  const { output, flags } = invocation;
   await using client = openCommandClient(invocation, { isLong: true, isBulk: true });
-  const store = queueStoreOf(client);
-  const selected = await selectFailedMessages(invocation, store);
+  const state = flags.has("delayed") ? "delayed" : "failed";
+  const selected = await selectMessages(invocation, { client, state });
   const explanation =
-    `This deletes ${countWithNoun(selected.count, "failed message")} of the queue ` +
+    `This deletes ${countWithNoun(selected.count, `${state} message`)} of the queue ` +
     `${selected.path}. No listener will get ${selected.count === 1 ? "it" : "them"} again.`;
   if (selected.count > 0) {
     await confirm(invocation, { explanation, refusal: "Nothing was deleted" });
   }
-  const { changed, gone } = await runChangeWithProgress(invocation, {
-    total: selected.count,
-    work: (options) => discardFailed(store, selected, options),
-  });
+  const { changed, gone } = await changeWithProgress(invocation, selected, "discard");
   const text = `discarded ${countWithNoun(changed, "message")}`;
   await output.result({ json: { discarded: changed, gone }, text });
   return EXIT.ok;
 }
 
-/** Reads the arguments, and checks that each id names a failed message. */
-async function selectFailedMessages(
+/** Reads the arguments, and checks that each id names a message in that state. */
+async function selectMessages(
   { positionals, flags }: Invocation<"all">,
-  store: QueueStore,
-): Promise<SelectedFailedMessages> {
+  { client, state }: { readonly client: Client; readonly state: MessageState },
+): Promise<SelectedMessages> {
   const path = positionals[0]!;
   const ids = [...new Set(positionals.slice(1))];
   if (flags.has("all") === ids.length > 0) {
     throw new UsageError("Cannot choose the messages: Give the queue, then either ids or --all");
   }
-  const { failed, revision } = await readQueueStateOrThrow(store, path);
-  if (flags.has("all")) return { path, revision, count: failed };
+  const { store, state: queue, dateMs } = await openQueue(client, path);
+  const common = { store, dateMs, path, state };
+  if (flags.has("all")) return { ...common, revision: queue.revision, count: queue[state] };
   for (const id of ids) {
-    if (await readFailedMessageEntry(store, { path, id }) !== null) continue;
+    if (await readMessageEntry(store, { path, state, id }) !== null) continue;
     throw new CommandFailure(
-      `No such failed message: ${printable(id)}; raftkv queue show ${path} lists them`,
+      `No such ${state} message: ${printable(id)}; raftkv queue show ${path} lists them`,
       { code: "message_not_found", exitCode: EXIT.notFound },
     );
   }
-  return { path, ids, count: ids.length };
+  return { ...common, ids, count: ids.length };
 }
 
-/**
- * Runs a retry or discard with a progress bar. If it stops partway, the error says how many
- * messages are done.
- */
-async function runChangeWithProgress(
+/** Changes messages with a progress bar. If it stops partway, the error says how many are done. */
+async function changeWithProgress(
   { context, output }: Invocation,
-  { total, work }: {
-    readonly total: number;
-    work(options: RetryOrDiscardOptions): Promise<FailedMessageCounts>;
-  },
-): Promise<FailedMessageCounts> {
+  { store, dateMs, count: total, ...selection }: SelectedMessages,
+  action: ChangeOptions["action"],
+): Promise<ChangeCounts> {
   using stop = listenForStop(context);
   let done = 0;
   const handled = await withProgress(context.stderr, { unit: "messages", total }, (show) => {
-    return work({ signal: stop.signal, onProgress: (messages) => show(done = messages) });
+    const onProgress = (messages: number) => show(done = messages);
+    return changeMessages(store, selection, { action, dateMs, signal: stop.signal, onProgress });
   }).catch((error) => {
     if (done === 0) throw error;
     throw new CommandFailure(

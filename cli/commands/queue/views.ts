@@ -1,11 +1,11 @@
 // `raftkv queue list` and `raftkv queue show`.
 
 import { describeAge } from "@raftkv/core/api";
+import { listQueues, type QueueState } from "@raftkv/core/queues";
 import {
-  listQueues,
+  type MessagePage,
   type QueueMessage,
-  type QueueState,
-  type QueueStore,
+  readDelayedMessagePage,
   readFailedMessagePage,
   readOldestWaitingMessage,
 } from "@raftkv/denokv/queues";
@@ -15,7 +15,7 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { countWithNoun, parseCountFlag } from "../../parse/units.ts";
 import { printable } from "../../terminal/printable.ts";
 import { tableLines } from "../../terminal/table.ts";
-import { queueStoreOf, readQueueStateOrThrow } from "./store.ts";
+import { openQueue, queueStoreOf } from "./store.ts";
 
 const LIMIT_DEFAULT = 20;
 const PAGE_MESSAGES = 1_000;
@@ -24,12 +24,12 @@ const PAGE_MESSAGES = 1_000;
 export async function list(invocation: Invocation): Promise<ExitCode> {
   const { output } = invocation;
   await using client = openCommandClient(invocation);
-  const { read: readable } = (await client.describeNode()).permissions;
-  const queues = await listQueues(queueStoreOf(client), { readable, dateMs: Date.now() });
+  const { permissions: { read: readable }, timeMs: dateMs } = await client.describeNode();
+  const { queues } = await listQueues(queueStoreOf(client), { readable, dateMs });
   const none = readable.includes("") ? "no queues" : "no queues that this token may read";
   await output.result({
     json: queues,
-    text: queues.length === 0 ? none : formatQueueTable(queues),
+    text: queues.length === 0 ? none : formatQueues(queues, dateMs),
   });
   const failing = queues.find(({ failed }) => failed > 0);
   if (failing !== undefined) {
@@ -38,7 +38,7 @@ export async function list(invocation: Invocation): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-/** Shows one queue with its oldest and its failed messages. */
+/** Shows one queue with its oldest, its delayed and its failed messages. */
 export async function show(
   invocation: Invocation<never, "limit">,
   path: string,
@@ -46,19 +46,28 @@ export async function show(
   const { output, flags } = invocation;
   const limit = parseCountFlag(flags, "limit") ?? LIMIT_DEFAULT;
   await using client = openCommandClient(invocation);
-  const store = queueStoreOf(client);
-  const state = await readQueueStateOrThrow(store, path);
-  const oldest = await readOldestWaitingMessage(store, path, { dateMs: Date.now() });
-  const failedMessages = await readNewestFailedMessages(store, path, { limit });
+  const { store, state, dateMs } = await openQueue(client, path);
+  const oldest = await readOldestWaitingMessage(store, path, { dateMs });
+  const delayedMessages = await readPages(
+    (page) => readDelayedMessagePage(store, path, { ...page, dateMs }),
+    limit,
+  );
+  const failedMessages = await readPages((page) => readFailedMessagePage(store, path, page), limit);
   const paragraphs = [
-    formatQueueTable([state]),
-    ...oldest === null ? [] : [describeOldestReadyMessage(oldest)],
-    ...failedMessages.map(describeFailedMessage),
+    formatQueues([state], dateMs),
+    ...oldest === null ? [] : [describeOldestReadyMessage(oldest, dateMs)],
+    ...delayedMessages.map((message) => describeDelayedMessage(message, dateMs)),
+    ...failedMessages.map((message) => describeFailedMessage(message, dateMs)),
   ];
   await output.result({
-    json: { ...state, oldest, failedMessages },
+    json: { ...state, oldest, delayedMessages, failedMessages },
     text: paragraphs.join("\n\n"),
   });
+  if (state.delayed > limit) {
+    await output.note(
+      `these are the next ${limit} of ${state.delayed} delayed; --limit shows more`,
+    );
+  }
   if (state.failed > limit) {
     await output.note(`these are the newest ${limit} of ${state.failed}; --limit shows more`);
   }
@@ -70,16 +79,15 @@ export async function show(
   return EXIT.ok;
 }
 
-async function readNewestFailedMessages(
-  store: QueueStore,
-  path: string,
-  { limit }: { readonly limit: number },
+async function readPages(
+  read: (page: { limit: number; after: string | undefined }) => Promise<MessagePage>,
+  limit: number,
 ): Promise<QueueMessage[]> {
   const all: QueueMessage[] = [];
   let after: string | undefined;
   while (all.length < limit) {
     const page = { limit: Math.min(PAGE_MESSAGES, limit - all.length), after };
-    const { messages, next } = await readFailedMessagePage(store, path, page);
+    const { messages, next } = await read(page);
     all.push(...messages);
     if (next === null) break;
     after = next;
@@ -87,23 +95,56 @@ async function readNewestFailedMessages(
   return all;
 }
 
-function formatQueueTable(queues: readonly QueueState[]): string {
+/** Returns the table of queues, and below it their pauses and schedules. */
+function formatQueues(queues: readonly QueueState[], dateMs: number): string {
   const figures = ["READY", "OLDEST", "RUNNING", "DELAYED", "FAILED"];
   const rows = queues.map(({ path, ready, readySinceMs, running, delayed, failed }) =>
-    [path, ready, describeAgeSince(readySinceMs), running, delayed, failed].map(String)
+    [path, ready, describeSpan(readySinceMs, dateMs), running, delayed, failed].map(String)
   );
-  return tableLines([
+  const table = tableLines([
     { title: "QUEUE", align: "left" },
     ...figures.map((title) => ({ title, align: "right" as const })),
   ], rows).join("\n");
+  return [table, ...queues.flatMap((queue) => describeControls(queue, dateMs))].join("\n\n");
 }
 
-function describeOldestReadyMessage({ timeMs, value }: QueueMessage): string {
-  return `the oldest ready message has waited for ${describeAgeSince(timeMs)}\n  value: ${value}`;
+function describeControls({ path, isPaused, schedule }: QueueState, dateMs: number): string[] {
+  if (schedule === null) return isPaused ? [`${path} is paused`] : [];
+  const { expression, timeZone, nextMs, isOverdue, lastRun } = schedule;
+  const mark = isPaused ? ", paused" : isOverdue ? ", overdue" : "";
+  const result = lastRun?.error ? `failed: ${printable(lastRun.error)}` : "succeeded";
+  return [[
+    `${path}  ${printable(`"${expression}" in ${timeZone}`)}${mark}`,
+    `  last run: ${
+      lastRun === null ? "none" : `${describeTime(lastRun.endedMs, dateMs)}, ${result}`
+    }`,
+    `  next time: ${describeTime(nextMs, dateMs)}`,
+  ].join("\n")];
 }
 
-function describeFailedMessage({ id, timeMs, attempts, error, value }: QueueMessage): string {
-  const when = timeMs === null ? "" : ` ${describeAgeSince(timeMs)} ago`;
+function describeOldestReadyMessage({ timeMs, value }: QueueMessage, dateMs: number): string {
+  return `the oldest ready message has waited for ${
+    describeSpan(timeMs, dateMs)
+  }\n  value: ${value}`;
+}
+
+function describeDelayedMessage(message: QueueMessage, dateMs: number): string {
+  const { id, timeMs, attempts, error, repeatMs, value } = message;
+  const facts = [
+    `due ${describeTime(timeMs, dateMs)}`,
+    ...attempts === 0 ? [] : [`after ${countWithNoun(attempts, "failed attempt")}`],
+    ...repeatMs === null ? [] : [`repeats every ${describeAge(repeatMs)}`],
+  ];
+  return [
+    `${printable(id)}  ${facts.join(", ")}`,
+    ...error === null ? [] : [`  last error: ${printable(error)}`],
+    `  value: ${value}`,
+  ].join("\n");
+}
+
+function describeFailedMessage(message: QueueMessage, dateMs: number): string {
+  const { id, timeMs, attempts, error, value } = message;
+  const when = timeMs === null ? "" : ` ${describeSpan(timeMs, dateMs)} ago`;
   return [
     `${printable(id)}  failed${when}, after ${countWithNoun(attempts, "attempt")}`,
     `  error: ${printable(error ?? "unknown; its listener may have been unable to decode it")}`,
@@ -111,6 +152,13 @@ function describeFailedMessage({ id, timeMs, attempts, error, value }: QueueMess
   ].join("\n");
 }
 
-function describeAgeSince(timeMs: number | null): string {
-  return timeMs === null ? "-" : describeAge(Math.max(0, Date.now() - timeMs));
+function describeTime(timeMs: number | null, dateMs: number): string {
+  if (timeMs === null) return "unknown";
+  const span = describeAge(Math.abs(timeMs - dateMs));
+  const time = new Date(timeMs).toISOString().replace(/\.\d+/, "");
+  return `${time} (${timeMs > dateMs ? `in ${span}` : `${span} ago`})`;
+}
+
+function describeSpan(fromMs: number | null, dateMs: number): string {
+  return fromMs === null ? "-" : describeAge(Math.max(0, dateMs - fromMs));
 }

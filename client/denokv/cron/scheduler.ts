@@ -4,30 +4,41 @@
 // dealt with. A run is enqueued in the write that advances the record, and the record never goes back, so
 // no time is enqueued twice, whatever expressions the copies have. Only a copy that starts writes its
 // expression into the record: otherwise two that disagree would each skip their next time.
-//
-// All dates are those of the node's majority, also in the keys of retries.
 
 import { checkOptionNames, type OptionNames } from "@raftkv/client/direct";
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
+import {
+  OVERDUE_AFTER_MS,
+  SCHEDULE_QUEUE_PREFIX,
+  type ScheduleRecord,
+  scheduleRecordOf,
+} from "@raftkv/core/queues";
 import type { ListenerConnection } from "../connection.ts";
 import type { Database } from "../database.ts";
-import type { KvCronOptions, KvCronRun, KvDelivery, KvListenOptions } from "../deno_kv.ts";
-import { encodeKey } from "../key_codec.ts";
+import type { KvCronOptions, KvCronRun, KvDelivery } from "../deno_kv.ts";
 import {
   callWhenAborted,
   CONSUMER_RETRY_PAUSE_MS,
   InterruptibleSleep,
   isQuotaExceeded,
   isTransient,
+  SLEEP_MS_MAX,
 } from "../queue/alarm.ts";
 import { checkName, parseEnqueueArguments } from "../queue/arguments.ts";
 import { Consumer } from "../queue/consumer.ts";
-import { type Message, queueEntriesIn, type QueueEntry, setMutation } from "../queue/layout.ts";
-import { SCHEDULE_QUEUE_PREFIX } from "../queue/names.ts";
+import {
+  type Message,
+  queueEntriesIn,
+  rangeOfEncodedKey,
+  recordMutation,
+  remove,
+  unchangedCheck,
+  valueOf,
+} from "../queue/layout.ts";
 import type { Queue } from "../queue/queue.ts";
 import { invalidRequestError } from "../refusal.ts";
-import { decodeValue, encodeValue } from "../value_codec.ts";
+import { encodeValue } from "../value_codec.ts";
 import { DueTimes } from "./due_times.ts";
 
 /** The arguments of `cron`. */
@@ -38,26 +49,32 @@ interface ScheduleArguments {
   readonly options: KvCronOptions;
 }
 
-/** The stored record of a schedule. */
-interface ScheduleRecord {
-  /** The expression and time zone of the copy that has started last. */
-  readonly schedule: string;
-  /** No time up to this one is enqueued any more. */
-  readonly throughMs: number;
+/** The state of a schedule at one revision. */
+interface ScheduleView {
+  readonly checks: readonly Check[];
+  readonly record: ScheduleRecord | null;
+  /** The date of a majority, if the node knows it. */
+  readonly dateMs: number | undefined;
+  readonly isPaused: boolean;
+  /** Whether an operator has asked for a run. */
+  readonly isTriggered: boolean;
+  /** Whether an earlier run waits, runs or awaits a retry. */
+  readonly isBusy: boolean;
 }
 
 const OPTION_NAMES: OptionNames<KvCronOptions> = {
   timeZone: true,
   backoffSchedule: true,
   leaseMs: true,
+  timeoutMs: true,
   signal: true,
   onError: true,
 };
 
-/** The longest sleep, after which a copy asks for the date again. */
-const SLEEP_MS_MAX = 60_000;
+/** How long the recorded next time may be past until a copy with another expression replaces it. */
+const ABANDONED_AFTER_MS = OVERDUE_AFTER_MS / 3;
 /** The bounds of the pause between two looks at whether the last run has ended, while the next is due. */
-const POLL_MS = { min: 100, max: 5_000 };
+const POLL_MS = { min: 100, max: 5_000, triggered: 1_000 };
 
 /** Implements one call of `cron`. */
 export class Scheduler {
@@ -66,13 +83,15 @@ export class Scheduler {
   readonly #message: Message;
   readonly #connection: ListenerConnection;
   readonly #queue: Queue;
-  readonly #recordKey: string;
   readonly #consumer: Consumer;
   readonly #signals: readonly (AbortSignal | undefined)[];
   readonly #onError: (error: unknown) => void;
   readonly #stopped = new AbortController();
-  /** The majority's date less the monotonic clock; NaN until a node has reported it. */
-  #offsetMs = NaN;
+  readonly #pause: InterruptibleSleep;
+  /** Whether the queue's signal key has changed since the last read began. */
+  #isSignalled = false;
+  /** Whether a node has responded. */
+  #isConnected = false;
   /** Whether the record has had this copy's expression. */
   #isRegistered = false;
   /** The lasting problem that was reported last. */
@@ -81,7 +100,7 @@ export class Scheduler {
   /** @throws {TypeError} if an argument is invalid */
   constructor(database: Database, { name, schedule, handler, options }: ScheduleArguments) {
     const log = (error: unknown) => console.error(`RaftKV: The schedule ${name}:`, error);
-    const { timeZone = "UTC", backoffSchedule, leaseMs, signal, onError = log } = options;
+    const { timeZone = "UTC", backoffSchedule, signal, onError = log, ...limits } = options;
     this.#name = checkName(name);
     this.#times = new DueTimes(schedule, timeZone);
     if (typeof handler !== "function") throw invalidRequestError("cronHandler");
@@ -90,19 +109,21 @@ export class Scheduler {
       null,
       backoffSchedule === undefined ? {} : { backoffSchedule },
     );
-    const dateMs = () => Math.floor(this.#offsetMs + database.connection.timers.nowMs());
-    this.#connection = { ...database.connection.forListener(), dateMs };
-    this.#queue = database.queueWithDate(SCHEDULE_QUEUE_PREFIX + name, dateMs);
-    this.#recordKey = encodeKey([...this.#queue.root, "schedule"]);
+    this.#connection = database.connection.forListener();
+    this.#queue = database.queue(SCHEDULE_QUEUE_PREFIX + name);
+    this.#pause = new InterruptibleSleep(this.#connection.timers, this.#stopped.signal);
     this.#signals = [signal, database.closing];
     this.#onError = onError;
-    const listening: KvListenOptions = { concurrency: 1, signal: this.#stopped.signal, onError };
     this.#consumer = new Consumer({
       connection: this.#connection,
       queue: this.#queue,
       handler: (dueAt: Date, delivery: KvDelivery) => handler(runOf(dueAt, delivery)),
-      options: leaseMs === undefined ? listening : { ...listening, leaseMs },
+      options: { ...limits, concurrency: 1, signal: this.#stopped.signal, onError },
       closing: database.closing,
+      onSignal: () => {
+        this.#isSignalled = true;
+        this.#pause.ring();
+      },
     });
   }
 
@@ -110,13 +131,13 @@ export class Scheduler {
   async run(): Promise<void> {
     const stop = () => this.#stopped.abort();
     const unlisten = this.#signals.map((each) => callWhenAborted(each, stop));
-    const pause = new InterruptibleSleep(this.#connection.timers, this.#stopped.signal);
     let listening: Promise<void> | undefined;
     try {
       while (!this.#stopped.signal.aborted) {
+        this.#isSignalled = false;
         const pauseMs = await this.#advance().catch((error) => this.#pauseAfter(error));
-        if (!Number.isNaN(this.#offsetMs)) listening ??= this.#listen();
-        await pause.wait(Math.min(pauseMs, SLEEP_MS_MAX));
+        if (this.#isConnected) listening ??= this.#listen();
+        if (!this.#isSignalled) await this.#pause.wait(Math.min(pauseMs, SLEEP_MS_MAX));
       }
     } finally {
       stop();
@@ -133,53 +154,80 @@ export class Scheduler {
 
   /** Enqueues a run if one is due and no other is under way. Returns how long to sleep. */
   async #advance(): Promise<number> {
-    const [connection, queue] = [this.#connection, this.#queue];
-    const keys = [this.#recordKey, queue.signalKey];
-    const { ranges = [], dateMs } = await connection.readWithTime([
-      ...keys.map((key) => ({ start: key, end: `${key}\0`, limit: 1 })),
-      ...(["ready", "delayed", "running"] as const).map((folder) => ({
-        ...queue.rangeOf(folder),
-        limit: 1,
-        keysOnly: true,
-      })),
-    ]);
+    const { checks, record, dateMs, isBusy, isPaused, isTriggered } = await this.#read();
     if (dateMs === undefined) return CONSUMER_RETRY_PAUSE_MS;
-    this.#offsetMs = dateMs - connection.timers.nowMs();
-    const found = ranges.map((range) => queueEntriesIn(range)[0]);
-    // The signal key changes if an operator retries a failed run meanwhile.
-    const checks = keys.map((key, at) => ({ key, versionstamp: found[at]?.versionstamp ?? "" }));
-    const record = recordOf(found[0]);
-    const { text } = this.#times;
-    if (record === null || (!this.#isRegistered && record.schedule !== text)) {
+    const [queue, times] = [this.#queue, this.#times];
+    if (record === null || (!this.#isRegistered && record.schedule !== times.text)) {
       const throughMs = Math.max(dateMs, record?.throughMs ?? 0);
-      return await this.#write(checks, { schedule: text, throughMs });
+      return await this.#write(checks, [this.#recordMutation({ schedule: times.text, throughMs })]);
     }
     this.#isRegistered = true;
     const { throughMs } = record;
     if (throughMs > dateMs + CLOCK_SKEW_MS_MAX) {
       this.#report(`${throughMs}`, this.#futureError(throughMs));
     }
-    const dueMs = this.#times.latestIn(throughMs, dateMs);
-    if (dueMs === null) {
-      return this.#times.nextAfter(Math.max(throughMs, dateMs)) - connection.dateMs();
+    if (isPaused) return Infinity;
+    const [nextMs, dueMs] = [times.nextAfter(throughMs), times.latestIn(throughMs, dateMs)];
+    if (dueMs === null && !isTriggered) {
+      const abandonedMs = (record.nextMs ?? 0) + ABANDONED_AFTER_MS;
+      if (abandonedMs > dateMs) return Math.min(nextMs, abandonedMs) - dateMs;
+      if (isBusy) return Math.min(nextMs - dateMs, POLL_MS.max);
+      return await this.#write(checks, [this.#recordMutation(record)]);
     }
-    if (found.slice(keys.length).some((entry) => entry !== undefined)) {
-      return Math.min(Math.max((dateMs - dueMs) / 4, POLL_MS.min), POLL_MS.max);
+    if (isBusy) {
+      const lateMs = dateMs - nextMs;
+      if (lateMs >= OVERDUE_AFTER_MS) this.#report(`overdue ${nextMs}`, this.#overdueError(nextMs));
+      return dueMs === null
+        ? POLL_MS.triggered
+        : Math.min(Math.max((dateMs - dueMs) / 4, POLL_MS.min), POLL_MS.max);
     }
-    const run = queue.waiting(await encodeValue({ ...this.#message, value: new Date(dueMs) }), 0);
-    return await this.#write(checks, { ...record, throughMs: dueMs }, [run, queue.wake]);
+    const run = await encodeValue({ ...this.#message, value: new Date(dueMs ?? dateMs) });
+    return await this.#write(checks, [
+      ...dueMs === null ? [] : [this.#recordMutation({ ...record, throughMs: dueMs })],
+      queue.waiting(run, 0),
+      queue.wake,
+      ...isTriggered ? [remove(queue.keyOf("trigger"))] : [],
+    ]);
   }
 
-  /** Replaces the record, unless another copy has done so. Returns how long to sleep. */
-  async #write(
-    checks: readonly Check[],
-    record: ScheduleRecord,
-    others: readonly Mutation[] = [],
-  ): Promise<number> {
+  /** Reads the state of the schedule, and returns it with the checks that it still holds. */
+  async #read(): Promise<ScheduleView> {
+    const queue = this.#queue;
+    // The signal key changes if an operator retries a failed run meanwhile.
+    const keys = (["schedule", "paused", "trigger", "signal"] as const).map((each) =>
+      queue.keyOf(each)
+    );
+    const unfinished = (["ready", "delayed", "running"] as const).map((each) =>
+      queue.rangeOf(each)
+    );
+    const { ranges = [], dateMs } = await this.#connection.readWithTime([
+      ...keys.map(rangeOfEncodedKey),
+      ...unfinished.map((range) => ({ ...range, limit: 1, keysOnly: true })),
+    ]);
+    this.#isConnected = true;
+    const found = ranges.map((range) => queueEntriesIn(range)[0]);
+    return {
+      checks: keys.map((key, at) => unchangedCheck(key, found[at])),
+      record: scheduleRecordOf(valueOf(found[0])),
+      dateMs,
+      isPaused: found[1] !== undefined,
+      isTriggered: found[2] !== undefined,
+      isBusy: found.slice(keys.length).some((entry) => entry !== undefined),
+    };
+  }
+
+  #recordMutation({ schedule, throughMs }: ScheduleRecord): Mutation {
+    const record = { schedule, throughMs, nextMs: this.#times.nextAfter(throughMs) };
+    return recordMutation(this.#queue.keyOf("schedule"), record);
+  }
+
+  /** Applies mutations, unless another copy has written meanwhile. Returns how long to sleep. */
+  async #write(checks: readonly Check[], mutations: readonly Mutation[]): Promise<number> {
     if (this.#stopped.signal.aborted) return 0;
-    const mutations = [setMutation(this.#recordKey, await encodeValue(record)), ...others];
     const { status } = await this.#connection.write({ checks, mutations });
-    if (status === STATUS.success) [this.#isRegistered, this.#reported] = [true, null];
+    if (status !== STATUS.success) return 0;
+    this.#isRegistered = true;
+    if (this.#reported === "full") this.#reported = null;
     return 0;
   }
 
@@ -197,6 +245,13 @@ export class Scheduler {
     this.#reported = problem;
   }
 
+  #overdueError(dueMs: number): Error {
+    return new Error(
+      `The schedule ${this.#name} is overdue since ${new Date(dueMs).toISOString()}: An earlier ` +
+        "run has not ended, or awaits a retry. The option timeoutMs ends a run that hangs",
+    );
+  }
+
   #futureError(throughMs: number): RangeError {
     const until = new Date(throughMs).toISOString();
     const key = JSON.stringify([...this.#queue.root, "schedule"]);
@@ -205,15 +260,6 @@ export class Scheduler {
         `the clocks of the nodes. If they are right, delete the key ${key} to restart it within a minute`,
     );
   }
-}
-
-/** Returns null for a record that is missing or malformed, so that the schedule begins anew. */
-function recordOf(entry: QueueEntry | undefined): ScheduleRecord | null {
-  const record = entry && decodeValue(entry.value, entry.encoding) as ScheduleRecord | null;
-  return record && !Number.isNaN(new Date(record.throughMs).getTime()) &&
-      typeof record.throughMs === "number"
-    ? record
-    : null;
 }
 
 /** A delivery notes whether its handler has read the signal, so that stays a getter. */

@@ -42,6 +42,20 @@ export class InterruptibleSleep {
  */
 export const CONSUMER_RETRY_PAUSE_MS = 500;
 
+/** Resolves after a delay, or when the signal is aborted. */
+export function sleepUnlessAborted(
+  timers: Timers,
+  signal: AbortSignal | undefined,
+  delayMs: number = CONSUMER_RETRY_PAUSE_MS,
+): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const cancels = [timers.after(delayMs, resolve), callWhenAborted(signal, resolve)];
+  return promise.then(() => cancels.forEach((cancel) => cancel()));
+}
+
+/** The longest sleep until a time. A clock may be corrected meanwhile, or the machine suspended. */
+export const SLEEP_MS_MAX = 60_000;
+
 /** Whether an error is transient, so that the request may succeed once the outage is over. */
 export function isTransient(error: unknown): boolean {
   return error instanceof KvError && (error.retryable || error.code === "session_expired");

@@ -3,11 +3,7 @@
 //
 // An idle consumer notices messages that a rollback brings back only at the next `enqueue`.
 
-import { KvError } from "@raftkv/client";
 import { backoffMs } from "@raftkv/client/kv-connect";
-import { toHex } from "@raftkv/core/bytes";
-import { STATUS } from "@raftkv/core/kv-connect";
-import { LogThrottle } from "@raftkv/core/reminder";
 import type { ListenerConnection } from "../connection.ts";
 import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
 import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
@@ -17,22 +13,21 @@ import {
   InterruptibleSleep,
   isQuotaExceeded,
   isTransient,
+  SLEEP_MS_MAX,
 } from "./alarm.ts";
-import { mustBeClaimedAlone } from "./attempts.ts";
+import { mustRunAlone } from "./attempts.ts";
+import { claimMessages } from "./claiming.ts";
 import { DeliveryRunner } from "./deliveries.ts";
 import type { WaitingMessage } from "./delivery.ts";
-import { type Claim, claimLostError } from "./held_claim.ts";
+import { claimLostError } from "./held_claim.ts";
 import {
-  copyMutation,
   decodeMessageOrMarkUnreadable,
-  encodeLeaseTerms,
-  keyExistsCheck,
   queueEntriesIn,
   type QueueEntry,
-  remove,
-  setMutation,
+  rangeOfEncodedKey,
 } from "./layout.ts";
 import { WRITE_BYTES_MAX } from "./outbox.ts";
+import { ProcessJobs } from "./process_jobs.ts";
 import type { Queue } from "./queue.ts";
 import { Reaper } from "./reaper.ts";
 
@@ -43,15 +38,14 @@ interface ConsumerContext {
   readonly options: KvListenOptions;
   /** Aborted when the database is closed. */
   readonly closing: AbortSignal;
+  /** Called when the queue's signal key or its pause has changed. */
+  readonly onSignal?: () => void;
 }
 
 const CONCURRENCY_DEFAULT = 100;
 const LEASE_MS_DEFAULT = 10_000;
 const LEASE_MS_MIN = 100;
-/**
- * The greatest number of messages in one claim. To end a claim, a reaper needs a check for each
- * message and one for the lease.
- */
+/** The greatest number of messages in one claim. It has a check for each, and one for a pause. */
 const CLAIM_MESSAGES_MAX = KV_LIMITS.checks - 1;
 /**
  * The backoff stops growing after this many conflicts, so that a consumer that often loses is not
@@ -73,16 +67,15 @@ export class Consumer {
   readonly #pause: InterruptibleSleep;
   readonly #deliveries: DeliveryRunner;
   readonly #reaper: Reaper;
+  readonly #jobs: ProcessJobs;
   readonly #onError: (error: unknown) => void;
   /** The first exception of the program's `onError`, with which `run` rejects. */
   #thrown: { readonly error: unknown } | undefined;
   #isSignalled = false;
   /** Whether the cluster has accepted the watch of the signal key. */
   #hasWatched = false;
-  /**
-   * Whether handlers are running for unclaimed messages, because the store is full and refuses claims.
-   */
-  #lacksClaim = false;
+  /** Whether `onError` has been told that a full store refused the last claim. */
+  #hasReportedQuota = false;
   /**
    * The number of consecutive claims that failed because another consumer took the messages first,
    * up to `CONFLICT_BACKOFF_STEPS_MAX`.
@@ -96,21 +89,20 @@ export class Consumer {
 
   /** @throws {TypeError} if the handler or an option is invalid */
   constructor(context: ConsumerContext) {
-    const { connection: { timers }, options, handler } = context;
-    const { concurrency = CONCURRENCY_DEFAULT, leaseMs = LEASE_MS_DEFAULT } = options;
-    if (typeof handler !== "function") throw invalidRequestError("handler");
+    const { connection: { timers }, options } = context;
+    const { concurrency = CONCURRENCY_DEFAULT, leaseMs = LEASE_MS_DEFAULT, timeoutMs = Infinity } =
+      options;
     if (!Number.isInteger(concurrency) || concurrency < 1) {
       throw invalidRequestError("concurrency", `received ${concurrency}`);
     }
     if (!Number.isFinite(leaseMs) || leaseMs < LEASE_MS_MIN) {
       throw invalidRequestError("leaseMs", `received ${leaseMs}`);
     }
-    const reminder = new LogThrottle();
+    if (typeof timeoutMs !== "number" || !(timeoutMs > 0)) {
+      throw invalidRequestError("timeoutMs", `received ${timeoutMs}`);
+    }
     const log = (error: unknown) => {
       if (!this.#hasWatched) return console.warn(`RaftKV: A queue's listener waits: ${error}`);
-      // Limit the logging. An unclaimed message uses up no attempt, and so fails again and again
-      // while the store is full.
-      if (this.#lacksClaim && !reminder.isDue(timers.nowMs())) return;
       console.error("Exception in queue handler", error);
     };
     const { onError: report = log } = options;
@@ -134,7 +126,16 @@ export class Consumer {
     this.#pause = new InterruptibleSleep(timers, stopped);
     this.#progressed = new InterruptibleSleep(timers);
     const onProgress = () => this.#progressed.ring();
-    this.#deliveries = new DeliveryRunner({ ...context, leaseMs, closing, onError, onProgress });
+    const jobs = this.#jobs = ProcessJobs.of(timers);
+    const limits = { leaseMs, timeoutMs };
+    this.#deliveries = new DeliveryRunner({
+      ...context,
+      ...limits,
+      jobs,
+      closing,
+      onError,
+      onProgress,
+    });
     const isOwn = (key: string) => this.#deliveries.holds(key);
     this.#reaper = new Reaper({ ...context, leaseMs, stopped, isOwn, onError });
   }
@@ -185,16 +186,17 @@ export class Consumer {
     this.#stop();
   }
 
-  /** Watches the signal key. It waits for a cluster that is down, and reports the reason once. */
+  /** Watches the signal key and the pause. It waits for a cluster that is down, and reports the reason once. */
   async #watch(): Promise<void> {
     const { connection, queue } = this.#context;
     const stopped = this.#stopped.signal;
     const pause = new InterruptibleSleep(connection.timers, stopped);
     for (let isFirst = true; !stopped.aborted; isFirst = false) {
       try {
-        for await (const _ of connection.watch([queue.signalKey], stopped)) {
+        for await (const _ of connection.watch([queue.signalKey, queue.keyOf("paused")], stopped)) {
           this.#isSignalled = this.#hasWatched = true;
           this.#signalled.ring();
+          this.#context.onSignal?.();
         }
         return;
       } catch (error) {
@@ -220,6 +222,8 @@ export class Consumer {
         idleMs = await this.#claimNext();
       } catch (error) {
         if (!isTransient(error) && !isQuotaExceeded(error)) throw error;
+        if (isQuotaExceeded(error) && !this.#hasReportedQuota) this.#onError(error);
+        this.#hasReportedQuota ||= isQuotaExceeded(error);
         await this.#pause.wait(CONSUMER_RETRY_PAUSE_MS);
         idleMs = 0;
       }
@@ -232,30 +236,56 @@ export class Consumer {
    */
   async #claimNext(): Promise<number> {
     const { connection, queue } = this.#context;
+    const stopped = this.#stopped.signal;
+    const { due, idleMs } = await this.#readHead();
+    if (due.length === 0 || stopped.aborted) {
+      this.#conflicts = 0;
+      return idleMs;
+    }
+    if (this.#jobs.isReserved) return await this.#jobs.untilReleased(stopped).then(() => 0);
+    const size = Math.min(this.#freeSlots, CLAIM_MESSAGES_MAX);
+    const part = this.#conflicts === 0 ? 0 : connection.random() * Math.ceil(due.length / size);
+    const picked = due.slice(Math.floor(part) * size);
+    // The lease of a claim is either one that older listeners see, or one for messages with ids.
+    const alike = picked.filter((entry) => queue.hasId(entry) === queue.hasId(picked[0]!));
+    const waiting = messagesForOneClaim(this.#fitting(alike.slice(0, size)));
+    const claim = () => this.#claim(waiting);
+    await (mustRunAlone(waiting[0]!.message) ? this.#jobs.runAlone(claim, stopped) : claim());
+    if (this.#conflicts > 0) {
+      await this.#pause.wait(backoffMs(this.#conflicts, connection.random()));
+    }
+    return 0;
+  }
+
+  /** Reads the first due messages in order, and how long to sleep if there are none. */
+  async #readHead(): Promise<{ readonly due: readonly QueueEntry[]; readonly idleMs: number }> {
+    const { connection, queue } = this.#context;
     const { count, countMax } = this.#last;
     // After a conflict, read more of the queue and claim a random part of it, which other consumers
     // are less likely to choose.
     const limit = Math.min(countMax, Math.max(this.#freeSlots, count) * 4 ** this.#conflicts);
     const { due, later } = queue.delayedRanges();
-    const [ready = [], delayed = [], [next] = [], leases = []] = (await connection.read([
+    const { ranges = [], dateMs = connection.clock.dateMs() } = await connection.readWithTime([
+      rangeOfEncodedKey(queue.keyOf("paused")),
+      { ...queue.rangeWithIdsOf("leases"), limit: 1, keysOnly: true },
       { ...queue.rangeOf("ready"), limit },
-      { ...due, limit },
-      { ...later, limit: 1, keysOnly: true },
-      { ...queue.rangeOf("leases"), limit: 1, keysOnly: true },
-    ])).map(queueEntriesIn);
+      ...due.map((range) => ({ ...range, limit })),
+      ...later.map((range) => ({ ...range, limit: 1, keysOnly: true })),
+    ]);
+    const [paused = [], leases = [], ready = [], ...timed] = ranges.map(queueEntriesIn);
     if (leases.length > 0) this.#reaper.onLeases();
-    const head = delayed.length === 0
-      ? ready
-      : [...ready, ...delayed].sort((one, other) => queue.timeMsOf(one) - queue.timeMsOf(other));
-    if (head.length === 0 || this.#stopped.signal.aborted) {
-      this.#conflicts = 0;
-      return next === undefined ? Infinity : queue.timeMsOf(next) - connection.dateMs();
-    }
-    const size = Math.min(this.#freeSlots, CLAIM_MESSAGES_MAX);
-    const part = this.#conflicts === 0 ? 0 : connection.random() * Math.ceil(head.length / size);
-    const first = Math.floor(part) * size;
-    await this.#claim(messagesForOneClaim(this.#fitting(head.slice(first, first + size))));
-    return 0;
+    if (paused.length > 0) return { due: [], idleMs: Infinity };
+    // The ranges were chosen by an estimate of the date, so only the response proves what is due.
+    const delayed = timed.slice(0, due.length).flat().filter((entry) =>
+      queue.timeMsOf(entry) <= dateMs
+    );
+    const nextMs = Math.min(...timed.flatMap(([first]) => first ? queue.timeMsOf(first) : []));
+    return {
+      due: delayed.length === 0
+        ? ready
+        : [...ready, ...delayed].sort((one, other) => queue.timeMsOf(one) - queue.timeMsOf(other)),
+      idleMs: nextMs === Infinity ? Infinity : Math.min(nextMs - dateMs, SLEEP_MS_MAX),
+    };
   }
 
   /** Returns as many of the first entries as fit into one write, and at least one. */
@@ -270,73 +300,15 @@ export class Consumer {
   }
 
   async #claim(waiting: readonly WaitingMessage[]): Promise<void> {
-    const { connection, queue } = this.#context;
-    const first = waiting[0]!.entry;
-    // The claim is named after its first message. Only one claim can take this version of that
-    // message, so the name is unique.
-    const name = [...queue.partsOf(first).slice(1), toHex(first.versionstamp)].join("-");
-    const value = await encodeLeaseTerms({ leaseMs: this.#leaseMs, usesAttempt: true });
-    const lease = { name, key: queue.keyOf("leases", name), value };
-    const messages = waiting.map(({ entry, message }, at) => ({
-      entry,
-      message,
-      key: queue.keyOf("running", name, `${at}`.padStart(2, "0")),
-    }));
-    const sentMs = connection.timers.nowMs();
-    let isClaimed = false;
+    const own = { leaseMs: this.#leaseMs, deliveries: this.#deliveries, onError: this.#onError };
+    this.#jobs.add(waiting);
     try {
-      const { status, versionstamp = "" } = await connection.write({
-        checks: waiting.map(({ entry: { key, versionstamp } }) => ({ key, versionstamp })),
-        mutations: [
-          ...messages.flatMap(({ entry, key }) => [remove(entry.key), copyMutation(entry, key)]),
-          setMutation(lease.key, lease.value),
-        ],
-      });
-      isClaimed = status === STATUS.success;
-      if (isClaimed) {
-        this.#conflicts = 0;
-        return await this.#begin({ lease, versionstamp, sentMs, messages });
-      }
-    } catch (error) {
-      // If the claim was written after all, nobody renews its lease, and a reaper ends it.
-      const isInDoubt = error instanceof KvError && error.outcome === "unknown";
-      if (isClaimed || isInDoubt) this.#deliveries.abandonClaim(lease);
-      if (!isQuotaExceeded(error) || isClaimed) throw error;
-      return await this.#deliverUnclaimed(waiting);
+      const isClaimed = await claimMessages({ ...this.#context, ...own }, waiting);
+      this.#conflicts = isClaimed ? 0 : Math.min(this.#conflicts + 1, CONFLICT_BACKOFF_STEPS_MAX);
+      this.#hasReportedQuota &&= !isClaimed;
+    } finally {
+      this.#jobs.delete(waiting);
     }
-    this.#conflicts = Math.min(this.#conflicts + 1, CONFLICT_BACKOFF_STEPS_MAX);
-    await this.#pause.wait(backoffMs(this.#conflicts, connection.random()));
-  }
-
-  /**
-   * Passes the messages of a new claim to the handler. If the claim's write took more than half of
-   * the lease, it renews the lease first, and drops the claim if that is gone.
-   */
-  async #begin(claim: Claim): Promise<void> {
-    const { connection } = this.#context;
-    const sentMs = connection.timers.nowMs();
-    if (sentMs - claim.sentMs <= this.#leaseMs / 2) return this.#deliveries.begin(claim);
-    const { key, value } = claim.lease;
-    const { status } = await connection.write({
-      checks: [keyExistsCheck(key)],
-      mutations: [setMutation(key, value)],
-    });
-    if (status === STATUS.success) this.#deliveries.begin({ ...claim, sentMs });
-  }
-
-  /**
-   * Runs the handler for messages without claiming them. A full store accepts only deletions, and the
-   * queue's backlog may be what fills it. The price is that other consumers may get the same messages.
-   */
-  async #deliverUnclaimed(waiting: readonly WaitingMessage[]): Promise<void> {
-    const deliveries = this.#deliveries;
-    if (this.#stopped.signal.aborted) return;
-    let left = waiting.length;
-    this.#lacksClaim = true;
-    for (const each of waiting) deliveries.beginUnclaimed(each, () => left--);
-    await this.#until(() => deliveries.running + deliveries.unwritten === 0);
-    this.#lacksClaim = false;
-    if (left > 0) await this.#pause.wait(CONSUMER_RETRY_PAUSE_MS);
   }
 
   async #until(holds: () => boolean): Promise<void> {
@@ -346,13 +318,13 @@ export class Consumer {
 
 /**
  * Decodes entries, and returns the leading ones that may be claimed together (see
- * `mustBeClaimedAlone`).
+ * `mustRunAlone`).
  */
 function messagesForOneClaim(entries: readonly QueueEntry[]): readonly WaitingMessage[] {
   const waiting: WaitingMessage[] = [];
   for (const entry of entries) {
     const message = decodeMessageOrMarkUnreadable(entry);
-    if (mustBeClaimedAlone(message)) return waiting.length > 0 ? waiting : [{ entry, message }];
+    if (mustRunAlone(message)) return waiting.length > 0 ? waiting : [{ entry, message }];
     waiting.push({ entry, message });
   }
   return waiting;

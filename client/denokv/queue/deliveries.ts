@@ -2,26 +2,24 @@
 
 import { inspect } from "node:util";
 import { ClaimLostError } from "@raftkv/client";
-import type { Mutation } from "@raftkv/core/kv-connect";
 import type { ListenerConnection } from "../connection.ts";
 import type { KvDelivery } from "../deno_kv.ts";
-import { encodeValue } from "../value_codec.ts";
-import { backoffMsOf, giveUpMutations, withFailedAttemptCounted } from "./attempts.ts";
-import { Delivery, type WaitingMessage } from "./delivery.ts";
-import { type Claim, type ClaimLease, claimLostError, type HeldClaim } from "./held_claim.ts";
-import { HeldClaims } from "./held_claims.ts";
+import type { AttemptResult } from "./attempts.ts";
+import { Delivery } from "./delivery.ts";
+import { RetryAfterError, UnrecoverableError } from "./errors.ts";
 import {
-  copyMutation,
-  decodeMessageOrMarkUnreadable,
-  encodeLeaseTerms,
-  keyExistsCheck,
-  type QueueEntry,
-  remove,
-  setMutation,
-  storedValueOf,
-} from "./layout.ts";
-import { type ChangeOutcome, Outbox, type QueueChange } from "./outbox.ts";
+  type Claim,
+  type ClaimedMessage,
+  type ClaimLease,
+  claimLostError,
+  type HeldClaim,
+} from "./held_claim.ts";
+import { HeldClaims } from "./held_claims.ts";
+import { encodeLeaseTerms, keyExistsCheck, remove, setMutation } from "./layout.ts";
+import { type ChangeOutcome, Outbox } from "./outbox.ts";
+import type { ProcessJobs } from "./process_jobs.ts";
 import type { Queue } from "./queue.ts";
+import { writeResult } from "./results.ts";
 
 interface DeliveryRunnerContext {
   readonly connection: ListenerConnection;
@@ -29,19 +27,13 @@ interface DeliveryRunnerContext {
   readonly handler: (value: never, delivery: KvDelivery) => unknown;
   readonly onError: (error: unknown) => void;
   readonly leaseMs: number;
+  readonly timeoutMs: number;
+  readonly jobs: ProcessJobs;
   /** Aborted when the consumer no longer waits for its running handlers. */
   readonly closing: AbortSignal;
   /** Called when a handler has ended, or the write of a result has ended. */
   readonly onProgress: () => void;
 }
-
-/**
- * The result of one delivery. `excused` means that it did not succeed while the consumer was closed
- * or cut off from the store. The message may not be the cause, so it uses up no attempt.
- */
-type DeliveryResult =
-  | { readonly kind: "handled" | "excused" }
-  | { readonly kind: "failed"; readonly error: string };
 
 const ERROR_LENGTH_MAX = 1_000;
 
@@ -56,6 +48,8 @@ export class DeliveryRunner {
   readonly #outbox: Outbox;
   readonly #claims: HeldClaims;
   readonly #running = new Set<Delivery>();
+  /** The deliveries whose results are not written yet. */
+  readonly #unsettled = new Set<Delivery>();
   #isOver = false;
 
   constructor(context: DeliveryRunnerContext) {
@@ -91,31 +85,24 @@ export class DeliveryRunner {
       if (--left > 0) return;
       this.#claims.delete(held);
       // A message whose result is not written needs its lease, by which a reaper finds it.
-      if (isWhole) void this.#write(() => ({ mutations: [remove(lease.key)] }));
+      if (isWhole) void this.#write(() => this.#outbox.send({ mutations: [remove(lease.key)] }));
     };
-    for (const { entry, message, key } of messages) {
-      const delivery = new Delivery(message);
-      const onResult = (result: DeliveryResult) =>
-        void this.#write(async () => ({
-          check: { key, versionstamp },
-          mutations: [remove(key), ...await this.#mutationsAfter(entry, result)],
-        }), (outcome) => {
+    const context = { ...this.#context, outbox: this.#outbox };
+    for (const claimed of messages) {
+      const delivery = new Delivery(claimed.message);
+      const running = { ...claimed.entry, key: claimed.key, versionstamp };
+      this.#unsettled.add(delivery);
+      context.jobs.add(delivery);
+      const onResult = (result: AttemptResult) =>
+        void this.#write(() => writeResult(context, { running, result }), (outcome) => {
+          this.#unsettled.delete(delivery);
+          context.jobs.delete(delivery);
           this.#reportLoss(delivery, outcome);
           onEnd(outcome);
         });
-      if (this.#context.closing.aborted) onResult({ kind: "excused" });
-      else void this.#deliver(delivery, { message, claimed: { held, key }, onResult });
+      if (context.closing.aborted) onResult({ kind: "excused", from: claimed.entry.key });
+      else void this.#deliver(delivery, { claimed, held, onResult });
     }
-  }
-
-  /** Passes a message to the handler without claiming it, and deletes it if the handler succeeds. */
-  beginUnclaimed({ entry, message }: WaitingMessage, onSuccess: () => void): void {
-    const onResult = ({ kind }: DeliveryResult) => {
-      if (kind !== "handled") return;
-      onSuccess();
-      void this.#write(() => ({ mutations: [remove(entry.key)] }));
-    };
-    void this.#deliver(new Delivery(message), { message, onResult });
   }
 
   /**
@@ -124,7 +111,7 @@ export class DeliveryRunner {
    */
   abandonClaim(lease: ClaimLease): void {
     // A failure is ignored, since a reaper ends the claim in any case.
-    this.#excuseLeaseChange(lease).then((change) => this.#outbox.send(change)).catch(() => {});
+    this.#excuseLease(lease).catch(() => {});
   }
 
   /**
@@ -134,51 +121,60 @@ export class DeliveryRunner {
   end(): void {
     this.#isOver = true;
     for (const held of this.#claims.all()) held.end();
+    for (const delivery of this.#unsettled) this.#context.jobs.delete(delivery);
   }
 
   #onClose(): void {
     for (const { lease, deliveries } of this.#claims.all()) {
-      if (deliveries.size > 0) void this.#write(() => this.#excuseLeaseChange(lease));
+      if (deliveries.size > 0) void this.#write(() => this.#excuseLease(lease));
     }
     const reason = new DOMException("The listener is closed", "AbortError");
-    for (const delivery of this.#running) delivery.lose(reason);
+    for (const delivery of this.#running) {
+      delivery.cancelTimeout();
+      delivery.lose(reason);
+    }
   }
 
-  /** Returns the change that marks a lease so that its expiry uses up no attempt of its messages. */
-  async #excuseLeaseChange({ key }: ClaimLease): Promise<QueueChange> {
+  /** Marks a lease so that its expiry uses up no attempt of its messages. */
+  async #excuseLease({ key }: ClaimLease): Promise<ChangeOutcome> {
     const value = await encodeLeaseTerms({ leaseMs: this.#context.leaseMs, usesAttempt: false });
-    return { check: keyExistsCheck(key), mutations: [setMutation(key, value)] };
+    const change = { checks: [keyExistsCheck(key)], mutations: [setMutation(key, value)] };
+    return await this.#outbox.send(change);
   }
 
   async #deliver(
     delivery: Delivery,
-    { message, claimed, onResult }: Pick<WaitingMessage, "message"> & {
-      readonly claimed?: { readonly held: HeldClaim; readonly key: string };
-      readonly onResult: (result: DeliveryResult) => void;
+    { claimed: { message, key, entry }, held, onResult }: {
+      readonly claimed: ClaimedMessage;
+      readonly held: HeldClaim;
+      readonly onResult: (result: AttemptResult) => void;
     },
   ): Promise<void> {
-    const { handler, onError, onProgress, closing } = this.#context;
-    let error: string | undefined;
+    const { connection, handler, onError, onProgress, closing, timeoutMs } = this.#context;
+    let failure: AttemptResult | undefined;
     this.#running.add(delivery);
-    claimed?.held.deliveries.set(claimed.key, delivery);
+    held.deliveries.set(key, delivery);
     // An earlier handler of the claim may have blocked the process.
-    claimed?.held.expireIfOverdue();
+    held.expireIfOverdue();
     try {
       if (message.error !== undefined) throw new TypeError(message.error);
-      // A handler that was written for Deno KV may have a second parameter with a default value.
-      if (handler.length >= 2) await handler(message.value as never, delivery.context);
-      else await (handler as (value: never) => unknown)(message.value as never);
+      const timeout = timeoutMs < Infinity ? delivery.timeout(connection.timers, timeoutMs) : null;
+      const handled = handler(message.value as never, delivery.context);
+      await (timeout === null ? handled : Promise.race([timeout, handled]));
     } catch (thrown) {
-      error = truncatedErrorText(thrown);
-      if (delivery.loss === undefined || thrown !== delivery.loss) onError(thrown);
+      failure = failureOf(thrown);
+      if (delivery.isTimedOut || delivery.loss === undefined || thrown !== delivery.loss) {
+        onError(thrown);
+      }
     }
+    delivery.cancelTimeout();
     this.#running.delete(delivery);
-    claimed?.held.deliveries.delete(claimed.key);
-    if (delivery.isInterrupted) error ??= truncatedErrorText(delivery.loss);
-    const isExcused = closing.aborted || claimed?.held.isCutOff || wasClaimLostToOutage(delivery);
+    held.deliveries.delete(key);
+    if (delivery.isInterrupted) failure ??= failureOf(delivery.loss);
+    const isExcused = closing.aborted || held.isCutOff || wasClaimLostToOutage(delivery);
     if (!this.#isOver) {
-      if (error === undefined) onResult({ kind: "handled" });
-      else onResult(isExcused ? { kind: "excused" } : { kind: "failed", error });
+      if (failure === undefined) onResult({ kind: "handled" });
+      else onResult(isExcused ? { kind: "excused", from: entry.key } : failure);
     }
     onProgress();
   }
@@ -187,20 +183,20 @@ export class DeliveryRunner {
    * Calls `onError` if a handler's result does not count because the claim of its message was lost.
    * It does not once the consumer is closed.
    */
-  #reportLoss({ loss, isInterrupted }: Delivery, outcome: ChangeOutcome): void {
+  #reportLoss({ loss, isInterrupted, isTimedOut }: Delivery, outcome: ChangeOutcome): void {
     const { onError, closing } = this.#context;
-    if (closing.aborted) return;
+    if (closing.aborted || isTimedOut) return;
     if (isInterrupted || outcome === "dropped") onError(loss ?? claimLostError("deleted"));
   }
 
   async #write(
-    changeOf: () => QueueChange | Promise<QueueChange>,
+    write: () => Promise<ChangeOutcome>,
     onEnd: (outcome: ChangeOutcome) => void = () => {},
   ): Promise<void> {
     let outcome: ChangeOutcome = "unknown";
     this.unwritten++;
     try {
-      outcome = await this.#outbox.send(await changeOf());
+      outcome = await write();
     } catch (error) {
       if (!this.#context.closing.aborted) this.#context.onError(error);
     }
@@ -208,34 +204,18 @@ export class DeliveryRunner {
     this.unwritten--;
     this.#context.onProgress();
   }
-
-  /**
-   * Returns the mutations that follow from a delivery's result: none after a success, and otherwise
-   * those that requeue the message or store it as failed.
-   */
-  async #mutationsAfter(entry: QueueEntry, result: DeliveryResult): Promise<readonly Mutation[]> {
-    const { queue } = this.#context;
-    if (result.kind !== "failed") {
-      return result.kind === "handled" ? [] : [copyMutation(entry, entry.key), queue.wake];
-    }
-    // The handler may have changed its copy of the value.
-    const message = decodeMessageOrMarkUnreadable(entry);
-    // An operator can retry it for a listener in another runtime.
-    if (message.isUnreadable) return [queue.failed(storedValueOf(entry))];
-    const failed = withFailedAttemptCounted(message);
-    const delayMs = backoffMsOf(message);
-    if (delayMs === undefined) {
-      return await giveUpMutations(queue, { ...failed, error: result.error });
-    }
-    return [queue.waiting(await encodeValue(failed), delayMs), queue.wake];
-  }
 }
 
 function wasClaimLostToOutage({ loss }: Delivery): boolean {
   return loss instanceof ClaimLostError && loss.kind === "unreachable";
 }
 
-function truncatedErrorText(error: unknown): string {
-  const text = error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
-  return text.slice(0, ERROR_LENGTH_MAX);
+function failureOf(thrown: unknown): AttemptResult {
+  const text = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : inspect(thrown);
+  return {
+    kind: "failed",
+    error: text.slice(0, ERROR_LENGTH_MAX).toWellFormed(),
+    isFinal: thrown instanceof UnrecoverableError,
+    retryAfterMs: thrown instanceof RetryAfterError ? thrown.delayMs : undefined,
+  };
 }

@@ -1,5 +1,6 @@
-// One call of a handler, and the signal that tells it of a lost claim.
+// One call of a handler, and the signal that tells it of a lost claim or a timeout.
 
+import type { Timers } from "@raftkv/client";
 import type { KvDelivery } from "../deno_kv.ts";
 import type { Message, QueueEntry } from "./layout.ts";
 
@@ -14,6 +15,10 @@ export interface WaitingMessage {
 export class Delivery {
   /** The object that the handler gets as its second argument. */
   readonly context: KvDelivery;
+  /** Whether the handler has outlasted the listener's `timeoutMs`. */
+  isTimedOut = false;
+  /** Stops the timer of that limit. */
+  cancelTimeout: () => void = () => {};
   #loss: Error | undefined;
   /**
    * The controller of the handler's `signal`. It is created only when the handler first reads that
@@ -51,6 +56,22 @@ export class Delivery {
   lose(reason: Error): void {
     this.#loss ??= reason;
     this.#controller?.abort(this.#loss);
+  }
+
+  /** Aborts the signal and rejects after a time, unless `cancelTimeout` is called before. */
+  timeout(timers: Timers, timeoutMs: number): Promise<never> {
+    return new Promise((_, reject) => {
+      this.cancelTimeout = timers.after(timeoutMs, () => {
+        const error = new DOMException(
+          `The handler has not ended within ${timeoutMs} ms. If it ignores its signal, it may ` +
+            "overlap the next run",
+          "TimeoutError",
+        );
+        this.isTimedOut = true;
+        reject(error);
+        this.lose(error);
+      });
+    });
   }
 
   #signal(): AbortSignal {

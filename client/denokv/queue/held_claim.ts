@@ -10,7 +10,6 @@ import { RENEWALS_PER_LEASE } from "./reaper.ts";
 
 /** The lease key of a claim, which its consumer rewrites periodically to show that it is alive. */
 export interface ClaimLease {
-  readonly name: string;
   readonly key: string;
   readonly value: KvValue;
 }
@@ -23,7 +22,12 @@ export interface Claim {
   /** The time at which the last write of the lease was sent. */
   readonly sentMs: number;
   /** The claimed messages, each with its new key under `running`. */
-  readonly messages: readonly (WaitingMessage & { readonly key: string })[];
+  readonly messages: readonly ClaimedMessage[];
+}
+
+/** A message of a claim. */
+export interface ClaimedMessage extends WaitingMessage {
+  readonly key: string;
 }
 
 interface HeldClaimContext {

@@ -90,7 +90,7 @@ export class HeldClaims {
     for (let at = 0; at < claims.length; at += KV_LIMITS.ranges) {
       const some = claims.slice(at, at + KV_LIMITS.ranges);
       const ranges = some.map(({ lease }) => ({
-        ...this.#context.queue.rangeOf("running", lease.name),
+        ...this.#context.queue.rangeOfClaim(lease.key),
         limit: KV_LIMITS.checks,
         keysOnly: true,
       }));

@@ -6,13 +6,14 @@ import {
   type KvValue,
   type Mutation,
   MUTATION_TYPE,
+  type ReadRange,
   RELATIONS,
 } from "@raftkv/core/kv-connect";
+import { QUEUE_ROOT_KEY_PART, UNREADABLE_ERROR_PREFIX } from "@raftkv/core/queues";
 import type { KvKey } from "../deno_kv.ts";
 import { encodeKey } from "../key_codec.ts";
 import { type Bounds, rangeUnderPrefix } from "../key_range.ts";
 import { decodeValue, encodeValue } from "../value_codec.ts";
-import { QUEUE_ROOT_KEY_PART, UNREADABLE_ERROR_PREFIX } from "./names.ts";
 
 /** A message as it is stored. */
 export interface Message {
@@ -20,6 +21,12 @@ export interface Message {
   /** The pauses between attempts; the default ones if not given. */
   readonly backoffSchedule?: readonly number[];
   readonly keysIfUndelivered?: readonly KvKey[];
+  /** The interval at which a message with an id repeats. */
+  readonly repeatMs?: number;
+  /** The time for which this run of a repeating message was due, once it awaits a retry. */
+  readonly dueMs?: number;
+  /** The error of the last attempt of a message that waits again. Listeners refuse one with `error`. */
+  readonly lastError?: string;
   /** The number of attempts that have failed. */
   readonly attempts?: number;
   /**
@@ -61,6 +68,16 @@ export function queueEntriesIn(
 ): readonly QueueEntry[] {
   const defaults = { key: "", value: new Uint8Array(), encoding: 0, versionstamp: "" };
   return (range.values ?? []).map((entry) => ({ ...defaults, ...entry }));
+}
+
+/** Returns the range to read for one key. */
+export function rangeOfEncodedKey(key: string): ReadRange {
+  return { start: key, end: `${key}\0`, limit: 1 };
+}
+
+/** Decodes the value of an entry, if there is one. */
+export function valueOf(entry: QueueEntry | undefined): unknown {
+  return entry && decodeValue(entry.value, entry.encoding);
 }
 
 /**
@@ -116,6 +133,16 @@ export function decodeLeaseTerms({ value, encoding }: QueueEntry): LeaseTerms {
 /** Returns the check that a key exists. It is used to confirm that no reaper has deleted a lease. */
 export function keyExistsCheck(key: string): Check {
   return { key, versionstamp: "", relation: RELATIONS.indexOf("!=") };
+}
+
+/** Returns the check that a key still has the entry that was read, or still has none. */
+export function unchangedCheck(key: string, entry?: Pick<QueueEntry, "versionstamp">): Check {
+  return { key, versionstamp: entry?.versionstamp ?? "" };
+}
+
+/** Returns the mutation that sets a key to a record that is plain JSON. */
+export function recordMutation(key: string, record: object): Mutation {
+  return setMutation(key, encodeValue(record) as KvValue);
 }
 
 /** Returns the mutation that sets a key. */

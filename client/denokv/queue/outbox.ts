@@ -8,17 +8,17 @@ import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { ListenerConnection } from "../connection.ts";
 import { KV_LIMITS } from "../refusal.ts";
-import { CONSUMER_RETRY_PAUSE_MS, InterruptibleSleep, isTransient } from "./alarm.ts";
+import { isTransient, sleepUnlessAborted } from "./alarm.ts";
 
 /** Mutations that are applied together. Applying them twice must do no harm. */
 export interface QueueChange {
-  /** An optional condition. If it does not hold, the change is dropped. */
-  readonly check?: Check;
+  /** If one of these conditions does not hold, the change is dropped. */
+  readonly checks?: readonly Check[];
   readonly mutations: readonly Mutation[];
 }
 
 /**
- * The outcome of a change. `dropped` means that its check failed. `unknown` means that the check
+ * The outcome of a change. `dropped` means that a check failed. `unknown` means that a check
  * failed on a retry, after an earlier write that may have applied the change. `DeliveryRunner` also
  * uses `unknown` if `send` rejects.
  */
@@ -39,7 +39,6 @@ export const WRITE_BYTES_MAX = 524_288;
 export class Outbox {
   readonly #connection: ListenerConnection;
   readonly #closing: AbortSignal;
-  readonly #pause: InterruptibleSleep;
   readonly #waiting: PendingChange[] = [];
   #isSending = false;
 
@@ -47,7 +46,6 @@ export class Outbox {
   constructor(connection: ListenerConnection, closing: AbortSignal) {
     this.#connection = connection;
     this.#closing = closing;
-    this.#pause = new InterruptibleSleep(connection.timers, closing);
   }
 
   /**
@@ -64,6 +62,18 @@ export class Outbox {
     });
   }
 
+  /** Runs a read that a change depends on, and retries it as `send` does. */
+  async read<T>(read: () => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        return await read();
+      } catch (error) {
+        if (!isTransient(error) || this.#closing.aborted) throw error;
+        await sleepUnlessAborted(this.#connection.timers, this.#closing);
+      }
+    }
+  }
+
   async #sendAll(): Promise<void> {
     while (this.#waiting.length > 0) {
       await this.#write(this.#waiting.splice(0, countChangesFittingOneWrite(this.#waiting)));
@@ -75,9 +85,9 @@ export class Outbox {
     let ifCheckFails: ChangeOutcome = "dropped";
     while (batch.length > 0) {
       try {
-        const checked = batch.filter(({ check }) => check !== undefined);
+        const checked = batch.flatMap((change) => (change.checks ?? []).map(() => change));
         const { status, failedChecks = [] } = await this.#connection.write({
-          checks: checked.map(({ check }) => check!),
+          checks: batch.flatMap(({ checks = [] }) => checks),
           mutations: batch.flatMap(({ mutations }) => mutations),
         });
         const ended = status === STATUS.success ? batch : failedChecks.map((at) => checked[at]);
@@ -91,7 +101,7 @@ export class Outbox {
         if (this.#closing.aborted) {
           return [...batch, ...this.#waiting.splice(0)].forEach(({ reject }) => reject(error));
         }
-        await this.#pause.wait(CONSUMER_RETRY_PAUSE_MS);
+        await sleepUnlessAborted(this.#connection.timers, this.#closing);
       }
     }
   }
@@ -112,8 +122,8 @@ function countChangesFittingOneWrite(changes: readonly QueueChange[]): number {
   let checks = 0;
   let count = 0;
   let sizeBytes = 0;
-  const firstExcess = changes.findIndex(({ check, mutations }) => {
-    checks += check === undefined ? 0 : 1;
+  const firstExcess = changes.findIndex(({ checks: own = [], mutations }) => {
+    checks += own.length;
     count += mutations.length;
     for (const { key = "", value } of mutations) {
       sizeBytes += key.length + (value?.data?.length ?? 0);

@@ -1,34 +1,21 @@
-// The keys of one queue. Those of the default queue are below `["raftkv:queue"]`, and those of a named
-// one below `["raftkv:queue", "named", NAME]`. Each message is at exactly one place, and moves to the
-// next in one atomic write.
-//
-// ```text
-// "ready",   time, serial, versionstamp   a message that waits for a consumer since that time
-// "delayed", time, serial, versionstamp   a message that is due at that time
-// "running", lease, index                 a message that a consumer has claimed
-// "leases",  lease                        the length of that claim; written again to renew it
-// "failed",  time, serial, versionstamp   a message without attempts left, until it expires
-// "signal"                                written with each waiting message; consumers watch it
-// "schedule"                              in the queue of a schedule: its record (../cron/scheduler.ts)
-// ```
-//
-// A message without a delay is ready whatever the clock of a consumer says. Serial and versionstamp
-// make keys unique, and keep the order of one database handle's messages with the same time.
+// The keys of one queue, as `names.ts` of the core's queues describes them.
 
 import { ENCODING, type KvValue, type Mutation, MUTATION_TYPE } from "@raftkv/core/kv-connect";
-import type { KvKey } from "../deno_kv.ts";
+import {
+  DELAYED_FOLDERS,
+  formatTimeKeyPart,
+  type IdRecord,
+  type QueueFolder,
+  type QueueMarker,
+  rootPartsOf,
+  SCHEDULE_QUEUE_PREFIX,
+} from "@raftkv/core/queues";
 import { decodeKey, encodeKey } from "../key_codec.ts";
 import { type Bounds, rangeUnderPrefix } from "../key_range.ts";
-import { type QueueEntry, setMutation } from "./layout.ts";
-import {
-  formatTimeKeyPart,
-  type QueueKeyCategory,
-  rootPartsOf,
-  WAKE_CONSUMERS_KEY_PART,
-} from "./names.ts";
+import { type QueueEntry, recordMutation, setMutation } from "./layout.ts";
 
-/** How long a message that has failed for good is kept before it expires. */
-const FAILED_MESSAGE_RETENTION_MS = 7 * 86_400_000;
+/** The value of a key that matters only by its presence or its version. */
+export const EMPTY_VALUE: KvValue = { data: new Uint8Array(), encoding: ENCODING.bytes };
 
 /** The sources of the time and the serial in the keys of new messages. */
 interface QueueClock {
@@ -37,49 +24,90 @@ interface QueueClock {
   readonly nextSerial: () => number;
 }
 
+type Keyed = Pick<QueueEntry, "key">;
+
 /** Builds the keys of a queue, and the mutations that add messages to it. */
 export class Queue {
   /** The first parts of all its keys. */
   readonly root: readonly string[];
+  /** Whether its messages are the runs of a schedule. */
+  readonly isSchedule: boolean;
   /** The key that consumers watch to learn of new messages. */
   readonly signalKey: string;
   /** The mutation that wakes the consumers. Every write that adds a waiting message includes it. */
   readonly wake: Mutation;
   readonly #clock: QueueClock;
+  readonly #rootKey: string;
 
   /** @param name Undefined for the default queue. */
   constructor(name: string | undefined, clock: QueueClock) {
     this.root = rootPartsOf(name);
-    this.signalKey = encodeKey([...this.root, WAKE_CONSUMERS_KEY_PART]);
-    this.wake = setMutation(this.signalKey, { data: new Uint8Array(), encoding: ENCODING.bytes });
+    this.#rootKey = encodeKey(this.root);
+    this.isSchedule = name?.startsWith(SCHEDULE_QUEUE_PREFIX) ?? false;
+    this.signalKey = this.keyOf("signal");
+    this.wake = setMutation(this.signalKey, EMPTY_VALUE);
     this.#clock = clock;
   }
 
   /** Returns an encoded key of the queue. */
-  keyOf(folder: QueueKeyCategory, ...parts: readonly string[]): string {
-    return encodeKey([...this.root, folder, ...parts]);
+  keyOf(folder: QueueFolder | QueueMarker, ...parts: readonly string[]): string {
+    return this.keyOfParts([folder, ...parts]);
+  }
+
+  /** Returns the encoded key that has these parts after the queue's root. */
+  keyOfParts(parts: readonly string[]): string {
+    return this.#rootKey + encodeKey(parts);
   }
 
   /** Returns the range of all keys below a key of the queue. */
-  rangeOf(folder: QueueKeyCategory, ...parts: readonly string[]): Bounds {
+  rangeOf(folder: QueueFolder, ...parts: readonly string[]): Bounds {
     return rangeUnderPrefix(this.keyOf(folder, ...parts));
   }
 
-  /** Splits the range of the delayed messages into those that are due now, and the later ones. */
-  delayedRanges(): { readonly due: Bounds; readonly later: Bounds } {
-    const { start, end } = this.rangeOf("delayed");
-    const border = this.keyOf("delayed", formatTimeKeyPart(this.#clock.dateMs() + 1));
-    return { due: { start, end: border }, later: { start: border, end } };
+  /** Returns the range of a folder and of its counterpart for messages with ids. */
+  rangeWithIdsOf(folder: "running" | "leases"): Bounds {
+    return { start: this.rangeOf(folder).start, end: this.rangeOf(`${folder}+ids`).end };
   }
 
-  /** Returns the parts of an entry's key that follow its folder. */
-  partsOf({ key }: QueueEntry): KvKey {
-    return decodeKey(key).slice(this.root.length + 1);
+  /** Returns the range of the running messages of a lease. */
+  rangeOfClaim(leaseKey: string): Bounds {
+    const lease = { key: leaseKey };
+    return this.rangeOf(this.hasId(lease) ? "running+ids" : "running", this.partsOf(lease)[1]!);
   }
 
-  /** Returns the time in the key of a waiting or failed message. */
-  timeMsOf(entry: QueueEntry): number {
-    return Date.parse(String(this.partsOf(entry)[0]));
+  /** Splits the ranges of the delayed messages into those that are due now, and the later ones. */
+  delayedRanges(): { readonly due: readonly Bounds[]; readonly later: readonly Bounds[] } {
+    const time = formatTimeKeyPart(this.#clock.dateMs() + 1);
+    const all = DELAYED_FOLDERS.map((folder) => ({
+      ...this.rangeOf(folder),
+      border: this.keyOf(folder, time),
+    }));
+    return {
+      due: all.map(({ start, border }) => ({ start, end: border })),
+      later: all.map(({ border, end }) => ({ start: border, end })),
+    };
+  }
+
+  /** Returns the parts of a key that follow the queue's root, beginning with its folder. */
+  partsOf({ key }: Keyed): readonly string[] {
+    return decodeKey(key.slice(this.#rootKey.length)).map(String);
+  }
+
+  /** Returns the time in the key of a waiting or failed message; 0 if it has none. */
+  timeMsOf(entry: Keyed): number {
+    return Date.parse(this.partsOf(entry)[1]!) || 0;
+  }
+
+  /** Whether a key is in one of the folders for messages with ids. */
+  hasId({ key }: Keyed): boolean {
+    return key.endsWith("+ids", key.indexOf("\0", this.#rootKey.length));
+  }
+
+  /** Returns the id in the key of a waiting or running message, and the time at which it was due. */
+  idOf(entry: Keyed): { readonly id: string; readonly time: string } | undefined {
+    if (!this.hasId(entry)) return undefined;
+    const [time = "", id = ""] = this.partsOf(entry).slice(-2);
+    return { id, time };
   }
 
   /**
@@ -90,16 +118,25 @@ export class Queue {
     return this.#append(delayMs > 0 ? "delayed" : "ready", { value, delayMs });
   }
 
-  /** Returns the mutation that stores an encoded message as `failed`, with an expiry. */
-  failed(value: KvValue): Mutation {
-    const expireAtMs = Math.ceil(this.#clock.dateMs() + FAILED_MESSAGE_RETENTION_MS);
-    return { ...this.#append("failed", { value, delayMs: 0 }), expireAtMs };
+  /** Returns the mutations that enqueue an encoded message under an id that has no other. */
+  waitingWithId(
+    value: KvValue,
+    { id, time }: { readonly id: string; readonly time: string },
+  ): Mutation[] {
+    return [setMutation(this.keyOf("delayed+ids", time, id), value), this.idRecord(id, { time })];
   }
 
-  #append(
-    folder: QueueKeyCategory,
-    { value, delayMs }: { value: KvValue; delayMs: number },
-  ): Mutation {
+  /** Returns the mutation that sets the record of an id. */
+  idRecord(id: string, record: IdRecord): Mutation {
+    return recordMutation(this.keyOf("ids", id), record);
+  }
+
+  /** Returns the mutation that stores an encoded message as `failed`. */
+  failed(value: KvValue): Mutation {
+    return this.#append("failed", { value, delayMs: 0 });
+  }
+
+  #append(folder: QueueFolder, { value, delayMs }: { value: KvValue; delayMs: number }): Mutation {
     const serial = this.#clock.nextSerial().toString(36).padStart(8, "0");
     const key = this.keyOf(folder, formatTimeKeyPart(this.#clock.dateMs() + delayMs), serial);
     return { mutationType: MUTATION_TYPE.setVersionstampedKey, key, value };

@@ -5,23 +5,20 @@
 // reaper measures that by its own monotonic clock, and only while the cluster responds. Neither
 // clocks that differ nor an outage therefore end a lease.
 
-import { KvError } from "@raftkv/client";
-import { type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { ListenerConnection } from "../connection.ts";
 import { KV_LIMITS } from "../refusal.ts";
-import { encodeValue } from "../value_codec.ts";
 import { InterruptibleSleep, isQuotaExceeded, isTransient } from "./alarm.ts";
-import { backoffMsOf, giveUpMutations, withFailedAttemptCounted } from "./attempts.ts";
+import type { AttemptResult } from "./attempts.ts";
 import {
   decodeLeaseTerms,
-  decodeMessageOrMarkUnreadable,
-  type Message,
   queueEntriesIn,
   type QueueEntry,
   remove,
-  storedValueOf,
+  unchangedCheck,
 } from "./layout.ts";
+import { Outbox } from "./outbox.ts";
 import type { Queue } from "./queue.ts";
+import { writeResult } from "./results.ts";
 
 interface ReaperContext {
   readonly connection: ListenerConnection;
@@ -38,9 +35,6 @@ interface ReaperContext {
  * How many times a consumer renews a lease, and a reaper checks the leases, within one lease length.
  */
 export const RENEWALS_PER_LEASE = 4;
-const LOST_CLAIM_RETRY_DELAY_MS_MAX = 3_600_000;
-const CLAIM_LOST_ERROR_TEXT =
-  "Lost the claim of a message: Its listener has died, hangs or is cut off";
 
 /**
  * Finds the claims of dead consumers and releases their messages. After `onLeases`, it polls the
@@ -49,6 +43,7 @@ const CLAIM_LOST_ERROR_TEXT =
 export class Reaper {
   readonly #context: ReaperContext;
   readonly #wanted: InterruptibleSleep;
+  readonly #outbox: Outbox;
   #isWanted = false;
   /** How long each lease has been seen without a renewal, by its key and versionstamp. */
   #unrenewedMs = new Map<string, number>();
@@ -56,6 +51,7 @@ export class Reaper {
   constructor(context: ReaperContext) {
     this.#context = context;
     this.#wanted = new InterruptibleSleep(context.connection.timers, context.stopped);
+    this.#outbox = new Outbox(context.connection, context.stopped);
   }
 
   /** Tells the reaper that leases exist, so that it starts to poll them. */
@@ -87,7 +83,7 @@ export class Reaper {
   async #sweep(pauseMs: number): Promise<void> {
     const { connection, queue, isOwn } = this.#context;
     const unrenewedMs = new Map<string, number>();
-    let range = queue.rangeOf("leases");
+    let range = queue.rangeWithIdsOf("leases");
     for (let isLast = false; !isLast;) {
       const leases = queueEntriesIn(
         (await connection.read([{ ...range, limit: KV_LIMITS.entries }]))[0],
@@ -107,78 +103,23 @@ export class Reaper {
   }
 
   /**
-   * Ends an expired lease, and requeues or fails its messages. Does nothing if its consumer or
-   * another reaper has written meanwhile.
+   * Requeues or fails the messages of an expired lease, and then ends it. It stops once its consumer or
+   * another reaper has written.
    */
   async #reap(lease: QueueEntry): Promise<void> {
     const { connection, queue } = this.#context;
-    const range = queue.rangeOf("running", String(queue.partsOf(lease)[0]));
-    const running = queueEntriesIn(
-      (await connection.read([{ ...range, limit: KV_LIMITS.checks - 1 }]))[0],
+    const range = { ...queue.rangeOfClaim(lease.key), limit: KV_LIMITS.checks };
+    const entries = queueEntriesIn((await connection.read([range]))[0]);
+    const checks = [unchangedCheck(lease.key, lease)];
+    const context = { ...this.#context, outbox: this.#outbox };
+    const resultOf = (): AttemptResult =>
+      decodeLeaseTerms(lease).usesAttempt
+        ? { kind: "lost", spread: entries.length > 1 ? connection.random() : 0 }
+        : { kind: "excused" };
+    const outcomes = await Promise.all(
+      entries.map((running) => writeResult(context, { running, result: resultOf(), checks })),
     );
-    const ended = [lease, ...running];
-    const messages = running.map(decodeMessageOrMarkUnreadable);
-    const { usesAttempt } = decodeLeaseTerms(lease);
-    const [first] = messages;
-    const isShared = messages.length > 1;
-    if (usesAttempt && first !== undefined && !isShared && backoffMsOf(first) === undefined) {
-      return await this.#giveUp(ended, first);
-    }
-    // A listener in another runtime may be able to decode a message that this one cannot.
-    const returned = messages.map((message, at) =>
-      usesAttempt && !message.isUnreadable
-        ? this.#retryMutation(message, { isShared })
-        : queue.waiting(storedValueOf(running[at]!), 0)
-    );
-    await this.#replace(ended, [...await Promise.all(returned), queue.wake]);
-  }
-
-  /** Deletes entries and applies mutations, if no entry has changed. Returns whether it did. */
-  async #replace(entries: readonly QueueEntry[], mutations: readonly Mutation[]): Promise<boolean> {
-    const { status } = await this.#context.connection.write({
-      checks: entries.map(({ key, versionstamp }) => ({ key, versionstamp })),
-      mutations: [...entries.map(({ key }) => remove(key)), ...mutations],
-    });
-    return status === STATUS.success;
-  }
-
-  async #giveUp(ended: readonly QueueEntry[], message: Message): Promise<void> {
-    const { queue, onError } = this.#context;
-    const failed = {
-      error: CLAIM_LOST_ERROR_TEXT,
-      ...withFailedAttemptCounted(message),
-      losses: (message.losses ?? 0) + 1,
-    };
-    try {
-      await this.#replace(ended, await giveUpMutations(queue, failed));
-    } catch (error) {
-      if (!(error instanceof KvError && error.code === "permission_denied")) throw error;
-      // Fail the message without its `keysIfUndelivered`. A key that the listeners may not write
-      // would otherwise stop them one after another.
-      const withoutKeys = await giveUpMutations(queue, { ...failed, keysIfUndelivered: [] });
-      if (await this.#replace(ended, withoutKeys)) onError(error);
-    }
-  }
-
-  /**
-   * Returns the mutation that requeues a message of a dead consumer. If the claim has several
-   * unfinished messages, any of them may have killed the consumer, and the handlers of the others
-   * may never have run. So none of them uses up its last attempt, and growing random delays
-   * separate them into different claims.
-   */
-  async #retryMutation(
-    message: Message,
-    { isShared }: { readonly isShared: boolean },
-  ): Promise<Mutation> {
-    const { connection, queue } = this.#context;
-    const backoffMs = backoffMsOf(message);
-    const { losses = 0 } = message;
-    const growth = backoffMs === undefined ? losses + 1 : losses;
-    const spreadMs = isShared
-      ? Math.min(1_000 * (4 ** growth - 1), LOST_CLAIM_RETRY_DELAY_MS_MAX)
-      : 0;
-    const counted = backoffMs === undefined ? message : withFailedAttemptCounted(message);
-    const value = await encodeValue({ ...counted, losses: losses + 1 });
-    return queue.waiting(value, (backoffMs ?? 0) + connection.random() * spreadMs);
+    if (outcomes.some((outcome) => outcome !== "applied")) return;
+    await this.#outbox.send({ checks, mutations: [remove(lease.key)] });
   }
 }

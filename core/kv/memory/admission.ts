@@ -6,8 +6,9 @@ import { decodeCallerAndCommand, isDuplicateOrExpired } from "../apply/execute.t
 import { isEtcdTxn } from "../commands/command_codec.ts";
 import { growthBytesOf } from "../commands/command_traits.ts";
 import type { KvState } from "../state.ts";
+import { isExchange } from "./exchange.ts";
 import { copiedValueBytesOf, GROWTH_PER_PAYLOAD_BYTE } from "./growth.ts";
-import { liveBytesOf, liveHeadroomBytesOf } from "./quota.ts";
+import { historyBytesMaxOf, liveBytesOf, liveHeadroomBytesOf } from "./quota.ts";
 import { memoryUsageOf } from "./usage.ts";
 
 /**
@@ -20,9 +21,9 @@ const SKIP_DECODING_HEADROOM_FACTOR = 64;
 /**
  * Decides whether the leader may propose a command under the memory quota. To admit it, returns an
  * upper bound of its growth in bytes. A command is admitted while any memory is left, so the last
- * one may exceed the limit. After that, only commands that add nothing or would not be executed are
- * admitted. Others get `refuse` if live data fills the store, and `wait` if history or pending
- * commands take the rest.
+ * one may exceed the limit. After that, only commands that add nothing, would not be executed, or are
+ * an exchange are admitted. Others get `refuse` if live data fills the store, and `wait` if history
+ * or pending commands take the rest.
  */
 export function checkMemoryAdmission(
   state: KvState,
@@ -42,5 +43,9 @@ export function checkMemoryAdmission(
     (command.kind === "etcd_txn" ? copiedValueBytesOf(state, command, { pendingPayloadBytes }) : 0);
   if (growthBytes === 0 || leftBytes > 0) return growthBytes;
   if (isDuplicateOrExpired(state, command)) return 0;
-  return freeBytes > 0 ? "wait" : "refuse";
+  if (freeBytes > 0) return "wait";
+  if (command.kind !== "atomic_write" || !isExchange(state, command)) return "refuse";
+  // A pending command could use up what this one deletes. Exchanges also add history without end.
+  const isHistoryLarge = usage.history > 2 * historyBytesMaxOf(usage, quotaBytes);
+  return pendingBytes > 0 || isHistoryLarge ? "wait" : growthBytes;
 }

@@ -35,7 +35,7 @@ export const GROWTH_PER_PAYLOAD_BYTE: number = WRITE_OVERHEAD_BYTES / 4 + COPIES
 const COMPUTED_VALUE_BYTES_MAX = BIGINT_BYTES_MAX + 32;
 
 /** The bytes that `set_versionstamped` appends to its key. */
-const VERSIONSTAMP_BYTES = 22;
+export const VERSIONSTAMP_BYTES = 22;
 
 /** Returns an upper bound of the memory that an atomic write of Deno KV adds. */
 export function atomicWriteGrowthOf({ mutations }: AtomicWriteRequest): number {

@@ -3,15 +3,14 @@
 // responses.
 
 import { ApiError, CompactedFailure, type DirectResponse } from "@raftkv/core/api";
-import {
-  type Caller,
-  type Command,
-  type CommandResult,
-  type KvReader,
-  type KvView,
-  type Permission,
-  permissionsOf,
-  type Refused,
+import type {
+  Caller,
+  Command,
+  CommandResult,
+  KvReader,
+  KvView,
+  Permission,
+  Refused,
 } from "@raftkv/core/kv";
 import { ReplayedFailure } from "./error_response.ts";
 import {
@@ -26,6 +25,7 @@ import type { ResponseInfo } from "../response_info.ts";
 import type { ChunkedText } from "../../json/chunked_text.ts";
 import type { AuditAction } from "../../auth/audit_log.ts";
 import type { Guard } from "../../auth/guard.ts";
+import { permissionsToPropose } from "../../auth/undelivered_keys.ts";
 
 /** A response, the same over HTTP and WebSocket. */
 export interface ServiceResponse {
@@ -160,7 +160,8 @@ export function authorizeAndRunCall<Result>(
   }
   const timeoutMs = call.confirmMs ??
     (call.kind === "node" ? PERMISSION_RECHECK_TIMEOUT_MS : call.timeoutMs);
-  confirmPermissions(service, { needs: permissionsNeededBy(call), denial, timeoutMs }, {
+  const needs = permissionsNeededBy(call, { guard: service.guard, caller: pending.caller });
+  confirmPermissions(service, { needs, denial, timeoutMs }, {
     caller: pending.caller,
     client: pending.client,
     resolve: () => runAuthorizedCall(service, call, pending),
@@ -243,12 +244,17 @@ function permissionDenialOf(
   call: ServiceCall<unknown>,
   caller: Caller,
 ): ApiError | null {
-  return guard.isEnforced ? guard.check(caller, permissionsNeededBy(call)) : null;
+  return guard.isEnforced
+    ? guard.check(caller, permissionsNeededBy(call, { guard, caller }))
+    : null;
 }
 
 /** Returns the permissions that the caller of a call needs. */
-export function permissionsNeededBy(call: ServiceCall<unknown>): readonly Permission[] {
-  const needs = call.kind === "propose" ? permissionsOf(call.command) : call.needs;
+export function permissionsNeededBy(
+  call: ServiceCall<unknown>,
+  sender: { readonly guard: Guard; readonly caller: Caller },
+): readonly Permission[] {
+  const needs = call.kind === "propose" ? permissionsToPropose(call.command, sender) : call.needs;
   return "kind" in needs ? [needs] : needs;
 }
 

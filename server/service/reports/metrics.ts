@@ -10,6 +10,7 @@ import {
   type ReportSources,
   type StoreGauges,
 } from "./sources.ts";
+import { queueMetrics } from "./queue_metrics.ts";
 import { diskBytesMaxOf } from "../../config/disk_rule.ts";
 import { READ_FILES } from "../../flow/disk_reads.ts";
 import type { Monitor } from "../../monitor/monitor.ts";
@@ -27,8 +28,9 @@ export async function metricsText(sources: ReportSources): Promise<string> {
   const { host, monitor } = sources.service;
   const node = sources.node?.();
   const store = sources.store?.();
-  const [peers, usedBytes] = await Promise.all([
+  const [peers, queues, usedBytes] = await Promise.all([
     peerMetrics(sources),
+    queueMetrics(sources),
     monitor.disk.usedBytes(node?.dataDirectory ?? null, SCRAPE_WAIT_MS_MAX),
   ]);
   // Continue in a time slice: one response of the peers resumes all waiting scrapes, and each
@@ -40,6 +42,7 @@ export async function metricsText(sources: ReportSources): Promise<string> {
     ...requestMetrics(monitor),
     ...backupMetrics(sources),
     ...store === undefined ? machineMetrics(sources) : storeMetrics(sources, store),
+    ...queues,
     ...node === undefined ? [] : nodeMetrics(node, {
       boundBytes: diskBytesMaxOf(sources.service.stateBytes, node),
       usedBytes,

@@ -1,7 +1,7 @@
 // The parts of a node that its reports read. They are all created before the reports are.
 
 import type { BackupsJson, HostJson, MemoryJson } from "@raftkv/core/api";
-import type { KvStateMachine, MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
+import type { KvReader, KvStateMachine, MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
 import type { BackupState } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { CredentialsStatus } from "../../auth/credentials.ts";
@@ -17,6 +17,8 @@ export interface ReportSources {
   >;
   readonly node?: () => NodeGauges;
   readonly store?: () => StoreGauges;
+  /** The store, in which the queues of Deno KV are counted. */
+  readonly keys?: KvReader;
   readonly quota?: OwnQuotaGauges;
   readonly tokens?: Pick<ExpiringTokens, "list">;
   readonly idempotencyKeys?: Pick<KvStateMachine, "lastEarlyKeyEviction">;

@@ -1,13 +1,16 @@
 // The workload that tests the expiry of keys (I28). Each step writes a key with the `ttl` of the
-// client library or with the `expireIn` of Deno KV. If the key is short-lived, the step reads it
+// client library or with the `expireIn` of Deno KV, whose date may be wrong. If the key is short-lived, the step reads it
 // until it is gone.
 //
 // `checkers/ledger.ts` reports a key that expires early. A key that never expires blocks its step,
 // so the workload stops making progress. `workload.ts` explains how workloads run.
 
+import { openKv } from "@raftkv/denokv";
 import { revisionOf, storeKeyOf } from "../clients/deno_kv_client.ts";
 import { toObservedValuesByKey } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
+
+const HOUR_MS = 3_600_000;
 
 /** The workload that tests that keys with a time to live expire, and not too early. */
 export const EXPIRY_WORKLOAD: Workload = {
@@ -31,7 +34,10 @@ export const EXPIRY_WORKLOAD: Workload = {
       };
       await ledger.write([change], async () => {
         if (!isDenoKv) return (await kv.put(key, value, { ttl })).revision;
-        await using database = await user.openKv("data");
+        const { connect, connect: { timers } } = user.options;
+        const aheadMs = draw.pick([0, HOUR_MS, -HOUR_MS]);
+        const wrong = { ...timers, dateMs: () => timers.dateMs!() + aheadMs };
+        await using database = await openKv({ ...connect, timers: wrong, database: "data" });
         return revisionOf(await database.set(["expiring", name], value, { expireIn: ttlMs }));
       });
       const read = () => ledger.read([key], async () => toObservedValuesByKey([await kv.get(key)]));

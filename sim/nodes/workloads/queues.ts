@@ -1,6 +1,6 @@
 // The workload that tests the queues of Deno KV (I76, I77). Its users enqueue messages, and run
 // listeners that compete for them. Handlers throw or outlast their lease, and listeners are cut off
-// or die.
+// or die. The date of a listener may be an hour wrong.
 //
 // `checkers/queue_checker.ts` states the rules and checks the deliveries. `workload.ts` explains
 // how workloads run.
@@ -44,7 +44,7 @@ export function queueWorkload(queue: string | undefined): Workload {
 
 function scenarioOf(
   queue: string | undefined,
-  { messages = 0, mayBeFull = () => false, hasDateJumped = () => false }: WorkloadContext,
+  { messages = 0, hasDateJumped = () => false }: WorkloadContext,
 ): Scenario {
   const checker = new QueueChecker();
   const isUnfinished = () => checker.acknowledged < messages;
@@ -68,13 +68,13 @@ function scenarioOf(
     },
     async verify(user) {
       await using kv = await user.openKv("own");
-      // A message that listeners have lost twice may be delayed by an hour, by the listeners'
-      // clocks. So each round here runs a listener whose date is one more hour ahead.
-      for (let aheadMs = HOUR_MS; !await isQueueEmpty(kv, queue); aheadMs += HOUR_MS) {
+      while (!await isQueueEmpty(kv, queue)) {
+        // A message that listeners have lost twice may be delayed by an hour.
+        await kv.runDelayed({ all: true, queue });
         const end = waitForEmpty(kv, user, queue);
         await awaitAllAndThrowWorst([
           end,
-          runListenerWithOptionalFault(user, { checker, queue, end, isFaulty: false, aheadMs }),
+          runListenerWithOptionalFault(user, { checker, queue, end, isFaulty: false }),
         ]);
       }
       const failed = await checkAndListFailedMessages(kv, {
@@ -82,7 +82,7 @@ function scenarioOf(
         mayHaveExpired: hasDateJumped(),
       });
       if (failed.size > 0) user.options.hit?.("a message uses up its attempts");
-      checker.check(failed, { mayBeFull: mayBeFull() });
+      checker.check(failed);
     },
   };
 }
@@ -112,13 +112,11 @@ interface ListenOptions {
    * Whether the first call of the handler may outlast the lease, be cut off, or kill the listener.
    */
   readonly isFaulty: boolean;
-  /** The time by which the listener's date is set ahead, in milliseconds. */
-  readonly aheadMs?: number;
 }
 
 async function runListenerWithOptionalFault(
   user: User,
-  { checker, queue, end, isFaulty, aheadMs = 0 }: ListenOptions,
+  { checker, queue, end, isFaulty }: ListenOptions,
 ): Promise<void> {
   const { draw } = user;
   const listener: Listener = { leaseMs: LEASE_MS, aliveMs: 0, writes: new Map(), outages: [] };
@@ -132,6 +130,7 @@ async function runListenerWithOptionalFault(
   );
   let rival = Promise.resolve();
   const { connect, connect: { timers } } = program.options;
+  const aheadMs = draw.pick([0, HOUR_MS, -HOUR_MS]);
   const dateMs = () => timers.dateMs!() + aheadMs;
   await using kv = await openKv({ ...connect, timers: { ...timers, dateMs }, database: "own" });
   const faults = isFaulty
@@ -231,7 +230,8 @@ async function waitForEmpty(kv: DenoKv, user: User, queue: string | undefined): 
 
 /**
  * Returns the ids of the messages that the queue gave up on, each with the number of attempts that
- * listeners lost. It checks that exactly these messages were written to their `keysIfUndelivered`.
+ * listeners lost. It checks that exactly these messages were written to their `keysIfUndelivered`,
+ * unless the store was full.
  */
 async function checkAndListFailedMessages(
   kv: DenoKv,
@@ -242,7 +242,7 @@ async function checkAndListFailedMessages(
 ): Promise<ReadonlyMap<number, number>> {
   const list = <T>(...prefix: string[]) =>
     Array.fromAsync(kv.list<T>({ prefix }), ({ value }) => value);
-  const kept = await list<{ value: Message; losses?: number }>(
+  const kept = await list<{ value: Message; losses?: number; error: string }>(
     "raftkv:queue",
     ...queue ? ["named", queue] : [],
     "failed",
@@ -251,6 +251,8 @@ async function checkAndListFailedMessages(
   const undelivered = (await list<Message>("undelivered", queue ?? "")).map(({ id }) => id);
   // The record of a failed message expires early if a majority of the clocks are ahead.
   for (const id of undelivered) if (mayHaveExpired && !failed.has(id)) failed.set(id, Infinity);
-  assertEquals(new Set(undelivered), new Set(failed.keys()), "The keys of failed messages");
+  const withoutRoom = kept.filter(({ error }) => error.endsWith("the store was full"));
+  const accounted = new Set([...undelivered, ...withoutRoom.map(({ value }) => value.id)]);
+  assertEquals(accounted, new Set(failed.keys()), "The keys of failed messages");
   return failed;
 }

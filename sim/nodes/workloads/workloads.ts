@@ -14,6 +14,7 @@ import { PLAIN_HTTP_WORKLOAD } from "./plain_http.ts";
 import { PREFIX_WATCHES_WORKLOAD } from "./prefix_watches.ts";
 import { queueWorkload } from "./queues.ts";
 import { LARGE_VALUES_WORKLOAD, SMALL_VALUES_WORKLOAD } from "./registers.ts";
+import { REPEATING_JOBS_WORKLOAD } from "./repeating_jobs.ts";
 import { ROLLBACKS_WORKLOAD } from "./rollbacks.ts";
 import { SCANS_WORKLOAD } from "./scans.ts";
 import { SCHEDULES_WORKLOAD } from "./schedules.ts";
@@ -43,4 +44,5 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "named-queues": queueWorkload("jobs"),
   "schedules": SCHEDULES_WORKLOAD,
   "prefix-watches": PREFIX_WATCHES_WORKLOAD,
+  "repeating-jobs": REPEATING_JOBS_WORKLOAD,
 };

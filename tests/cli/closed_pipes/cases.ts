@@ -98,6 +98,27 @@ function emptiesQueue(line: string): Case {
   }));
 }
 
+/** A command that changes the list of queues, after `setUp` has. */
+function steersQueue(line: string, setUp: (stage: Stage) => Promise<unknown>): Case {
+  return onQueue(async (stage) => {
+    await setUp(stage);
+    const list = async () =>
+      JSON.stringify(JSON.parse(await printed(stage, "queue list --json")), [
+        "path",
+        "delayed",
+        "isPaused",
+      ]);
+    const before = await list();
+    return { line, isMade: async () => await list() !== before };
+  });
+}
+
+/** Returns the set-up that stores a key of the default queue, and an empty object in it. */
+function queueKey(...parts: readonly string[]): (stage: Stage) => Promise<unknown> {
+  const key = ["raftkv:queue", ...parts].map((part) => `'${part}'`).join("/");
+  return (stage) => printed(stage, `put deno/default/${key} --value-json {}`);
+}
+
 /** Starts a node with a data directory, and returns the flag that selects it. */
 async function startOnDisk({ site }: Stage): Promise<string> {
   return `--node ${(await site.startAt("first")).url}`;
@@ -209,6 +230,12 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   "queue show": [onQueue(reads("queue show default"))],
   "queue retry": [emptiesQueue("queue retry default --all")],
   "queue discard": [emptiesQueue("queue discard default --all --yes")],
+  "queue run": [steersQueue("queue run default --all", queueKey("delayed", "2999", "a"))],
+  "queue pause": [steersQueue("queue pause default", queueKey("signal"))],
+  "queue resume": [steersQueue("queue resume default", queueKey("paused"))],
+  "queue retire": [
+    steersQueue("queue retire default/cron:a --yes", queueKey("named", "cron:a", "schedule")),
+  ],
   "history": [reads("history a/1")],
   "diff": [reads("diff 1")],
   "rollback": [changes("rollback a/ --to 1 --yes", KEYS)],

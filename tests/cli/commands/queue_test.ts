@@ -3,11 +3,12 @@
 import { assert, assertEquals, assertFalse, assertMatch, assertRejects } from "@std/assert";
 import { type Client, connect } from "@raftkv/client";
 import { type DenoKv, openKv } from "@raftkv/denokv";
+import type { QueueState } from "@raftkv/core/queues";
 import {
+  changeMessages,
   type QueueMessage,
-  type QueueState,
   type QueueStore,
-  retryFailed,
+  readDelayedMessagePage,
 } from "@raftkv/denokv/queues";
 import { queueStoreOf } from "../../../cli/commands/queue/store.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
@@ -27,6 +28,7 @@ interface Scene {
   readonly failed: () => Promise<QueueMessage[]>;
 }
 
+const HOUR_MS = 3_600_000;
 const numbers = (length: number) => Array.from({ length }, (_, at) => at);
 const sorted = (values: unknown[]) => (values as number[]).toSorted((a, b) => a - b);
 
@@ -107,7 +109,12 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
         return await store.commitEach(txns);
       },
     };
-    const handled = await retryFailed(overtaken, { path: database, revision: Infinity }, {
+    const handled = await changeMessages(overtaken, {
+      path: database,
+      state: "failed",
+      revision: Infinity,
+    }, {
+      action: "run",
       dateMs: 0,
     });
     assertEquals(handled, { changed: 0, gone: 3, unreadable: 0 });
@@ -183,6 +190,130 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     for (const value of values) await failAll(kv, [value]);
     assertEquals((await queue("retry DB --all")).code, 0);
     assertEquals((await drain(kv)).length, values.length);
+  },
+
+  async "show prints the attempts, the last error and the next time of delayed messages, in order"(
+    { kv, queue },
+  ) {
+    await kv.enqueue("retried", { backoffSchedule: [2 * HOUR_MS] });
+    {
+      await using _ = listen(kv, () => Promise.reject(new Error("Down\x1b")));
+      await until("the retry", async () => (await kv.queueStats()).delayed === 1);
+    }
+    await kv.enqueue("named", { messageId: "a/b c", delay: HOUR_MS, repeatMs: 300_000 });
+    await kv.enqueue("last", { messageId: "z", delay: 3 * HOUR_MS });
+    const [, named, retried, last] = (await queue("show DB")).stdout.split("\n\n");
+    assertMatch(
+      named!,
+      /^id:a\/b c {2}due \S+Z \(in 59 min\), repeats every 5 min\n {2}value: "named"$/,
+    );
+    assertMatch(
+      retried!,
+      /\(in 119 min\), after 1 failed attempt\n {2}last error: "Error: Down\\u001b"\n/,
+    );
+    assertMatch(last!, /^id:z /);
+  },
+
+  async "pages of delayed messages have each once, in the order of their times"(
+    { kv, client, database },
+  ) {
+    const write = kv.atomic();
+    for (const at of numbers(20)) {
+      write.enqueue(at, { delay: HOUR_MS + 1_000 * at, ...at % 3 === 0 && { messageId: `${at}` } });
+    }
+    await write.commit();
+    const values: number[] = [];
+    let after: string | undefined;
+    do {
+      const options = { limit: 3, after, dateMs: Date.now() };
+      const { messages, next } = await readDelayedMessagePage(
+        queueStoreOf(client),
+        database,
+        options,
+      );
+      values.push(...messages.map(({ value }) => Number(value)));
+      after = next ?? undefined;
+    } while (after !== undefined);
+    assertEquals(values, numbers(20));
+  },
+
+  async "run and discard --delayed change one or all delayed messages, with or without an id"(
+    { kv, queue },
+  ) {
+    const write = kv.atomic();
+    for (const at of numbers(80)) {
+      write.enqueue(at, {
+        delay: HOUR_MS + 1_000 * at,
+        ...at % 2 === 1 && { messageId: `m/${at}` },
+      });
+    }
+    await write.commit();
+    const { delayedMessages: [first, , third] } = JSON.parse(
+      (await queue("show DB --json")).stdout,
+    );
+    assertEquals((await queue(`run DB ${first.id} id:none`)).code, 4);
+    assertEquals((await queue(`run DB ${first.id} id:m/1`)).stdout, "released 2 messages\n");
+    assertEquals(sorted(await drain(kv)), [0, 1]);
+    assertEquals((await queue(`discard DB ${third.id} --yes`)).code, 4);
+    assertEquals((await queue(`discard DB ${third.id} id:m/3 --delayed --yes`)).code, 0);
+    assertEquals((await queue("run DB --all")).stdout, "released 76 messages\n");
+    await kv.cancelMessage("m/5");
+    assertEquals(sorted(await drain(kv)), numbers(80).filter((at) => at === 4 || at > 5));
+    await kv.atomic().enqueue(1, { delay: HOUR_MS }).enqueue(2, { delay: HOUR_MS, messageId: "m" })
+      .commit();
+    assertEquals(
+      (await queue("discard DB --all --delayed --yes")).stdout,
+      "discarded 2 messages\n",
+    );
+    assertEquals(await kv.count({ prefix: ["raftkv:queue"] }), 1);
+  },
+
+  async "pause shows in the list, and resume wakes a listener"({ kv, queue, database }) {
+    await kv.enqueue("a");
+    assertEquals((await queue("pause DB")).stdout, `paused ${database}\n`);
+    const got: unknown[] = [];
+    await using _ = listen(kv, (value) => void got.push(value));
+    assertMatch((await queue("list")).stdout, new RegExp(`\n${database} is paused\n`));
+    assertEquals([got, (await queue("pause DB/typo")).code], [[], 4]);
+    await queue("resume DB");
+    await until("the message", () => got.length === 1);
+  },
+
+  async "a schedule shows its expression and last run, runs on request, and is retired"(
+    { kv, queue },
+  ) {
+    const stop = new AbortController();
+    const options = {
+      timeZone: "Asia/Tokyo",
+      signal: stop.signal,
+      backoffSchedule: [],
+      onError() {},
+    };
+    const running = kv.cron(
+      "leap",
+      "0 0 29 2 *",
+      () => (stop.abort(), Promise.reject("No")),
+      options,
+    );
+    await until(
+      "the record",
+      async () => "schedule" in await kv.queueStats({ queue: "cron:leap" }),
+    );
+    assertMatch((await queue("run DB/cron:leap")).stdout, /^asked for a run/);
+    await running;
+    assertMatch(
+      (await queue("show DB/cron:leap")).stdout,
+      /"0 0 29 2 \*" in Asia\/Tokyo\n {2}last run: .* ago\), failed: 'No'\n {2}next time: \d+-02-28T15:00:00Z/,
+    );
+    const codes = [
+      "retire DB --yes",
+      "retire DB/cron:leap",
+      "retire DB/cron:leap --yes",
+      "show DB/cron:leap",
+    ];
+    for (const [at, line] of codes.entries()) {
+      assertEquals((await queue(line)).code, [2, 2, 0, 4][at], line);
+    }
   },
 };
 

@@ -62,6 +62,14 @@ Deno.test("weekdays have names, and a sixth field gives the seconds", () => {
   assertEquals(new DueTimes("*/10 * * * * *", "UTC").nextAfter(1), 10_000);
 });
 
+Deno.test("a skipped time runs at the change, also if that reaches midnight", () => {
+  const from = { from: "2027-03-26T12:00Z", timeZone: "America/Nuuk" };
+  assertEquals(timesOf("30 23 * * *", from), ["03-27T01:30", "03-28T01:00", "03-29T00:30"]);
+  assertEquals(timesOf("0,30 23 * * SAT", from), ["03-28T01:00", "04-04T00:00", "04-04T00:30"]);
+  assertEquals(timesOf("*/30 23 * * SAT", from)[0], "04-04T00:00");
+  assertEquals(timesOf("0 0 ? * MON", from)[0], "03-29T01:00");
+});
+
 Deno.test("an invalid expression or time zone throws with its cause", () => {
   const refusals: readonly [expression: unknown, reason: string, timeZone?: string][] = [
     ...["1", "0", "1-5", "MON,3", "MON-5", "5L", "1#2"].map((
@@ -73,6 +81,16 @@ Deno.test("an invalid expression or time zone throws with its cause", () => {
     ["* * * * * * 2030", "five fields"],
     ["2030-01-01T00:00:00", "five fields"],
     [{ hour: 3 }, "five fields"],
+    ["0 3:30 * * *", '"30 3 * * *"'],
+    ["0 08:00 1 * *", '"30 3 * * *"'],
+    ["? * * * *", 'Write "*"'],
+    ["0 0 1 ? *", 'Write "*"'],
+    ["0 22-2 * * *", '"22-23,0-2"'],
+    ["0 0 * * FRI-MON", '"FRI-SAT,SUN-MON"'],
+    ["0 0 1 NOV-FEB *", "wraps around as two"],
+    ["0 0 L-1 * *", "Write the possible days"],
+    ["0 0 * * L", "Write SAT"],
+    ["5/15 * * * *", "min-max/step"],
     ["61 * * * *", "61"],
     ["0 0 30 2 *", "never due"],
     ["@reboot", "@reboot"],

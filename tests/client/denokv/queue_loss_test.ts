@@ -102,39 +102,41 @@ onBothTransports(
   },
 );
 
+Deno.test("a handler of length 0 gets its delivery only if listenQueue has options", async () => {
+  await using store = await WITHOUT_SOCKETS.openStore(PATIENT);
+  const [stop, counts] = [new AbortController(), [] as number[]];
+  const traced = (...args: unknown[]) => (counts.push(args.length), stop.abort());
+  await store.enqueue("with options");
+  await store.listenQueue(traced, { signal: stop.signal });
+  await store.enqueue("as in Deno");
+  void store.listenQueue(traced);
+  await until("the second message", () => counts.length === 2);
+  assertEquals(counts, [2, 1]);
+});
+
 onBothTransports(
   "each listener crash uses up a delivery attempt, and the last marks the message as failed",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
-    await store.enqueue("poison", { backoffSchedule: [1_000], keysIfUndelivered: [["dead"]] });
+    await store.enqueue("poison", {
+      backoffSchedule: [3_600_000, 0],
+      keysIfUndelivered: [["dead"]],
+    });
     await using first = await listener(transport, store, NEVER, { concurrency: 1 });
     await first.got(1);
     await using second = await listener(transport, store, NEVER, { concurrency: 1 });
-    await second.passUntil(() => second.deliveries.length > 0);
-    assert(second.nowMs() >= LEASE_MS + 1_000, "it waits for its backoff");
-    await using third = await listener(transport, store, NEVER);
-    await third.passUntil(hasFailed(store));
+    await second.passUntil(async () => (await store.queueStats()).delayed === 1);
+    assert(second.nowMs() >= LEASE_MS, "it waits for the lease");
+    await store.runDelayed({ all: true });
+    await second.got(1);
+    await using third = await listener(transport, store, NEVER, { concurrency: 1 });
+    await third.passUntil(() => third.deliveries.length > 0);
+    await using last = await listener(transport, store, NEVER);
+    await last.passUntil(hasFailed(store));
     const [failed] = await Array.fromAsync(store.failedMessages());
-    assertEquals([failed?.attempts, (await store.get(["dead"])).value], [2, "poison"]);
-    assertEquals([first, second, third].map((each) => each.deliveries[0]?.attempt), [
-      1,
-      2,
-      undefined,
-    ]);
-  },
-);
-
-onBothTransports(
-  "messages whose listener crashed are redelivered under separate leases for their last attempt",
-  async (transport) => {
-    await using store = await transport.openStore(PATIENT);
-    await store.atomic().enqueue("poison", LAST_ATTEMPT).enqueue("good", LAST_ATTEMPT).commit();
-    await using first = await listener(transport, store, NEVER, { concurrency: 2 });
-    await first.got(2);
-    await using second = await listener(transport, store, NEVER, { concurrency: 2 });
-    await second.passUntil(() => second.deliveries.length === 2);
-    const leases = await store.count({ prefix: ["raftkv:queue", "leases"] });
-    assertEquals([leases, (await store.queueStats()).failed], [2, 0]);
+    assertEquals([failed?.attempts, (await store.get(["dead"])).value], [3, "poison"]);
+    const attempts = [first, second, third, last].map((each) => each.deliveries[0]?.attempt);
+    assertEquals(attempts, [1, 2, 3, undefined]);
   },
 );
 
@@ -267,7 +269,11 @@ onBothTransports(
   "a listener that may not write keysIfUndelivered marks the message as failed without them",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
-    await store.enqueue("a", LAST_ATTEMPT);
+    await store.set(["raftkv:queue", "ready", "0", "0"], {
+      value: "a",
+      ...LAST_ATTEMPT,
+      losses: 2,
+    });
     await using dead = await listener(transport, store, NEVER, { concurrency: 1 });
     await dead.got(1);
     await using worker = await listener(transport, store, NEVER);

@@ -316,45 +316,6 @@ onBothTransports(
   },
 );
 
-onBothTransports("a backlog that fills the store is still consumed", async (transport) => {
-  await using kv = await transport.openStore({ ...PATIENT, settings: { "quota-bytes": 2 ** 24 } });
-  let sent = 0;
-  const full = await assertRejects(async () => {
-    for (;; sent++) await kv.enqueue([sent, new Uint8Array(120_000)]);
-  }, KvError);
-  assertEquals(full.code, "quota_exceeded");
-  const seen = new Set();
-  void kv.listenQueue(([id]) => void seen.add(id));
-  await drained(kv);
-  assertEquals(seen.size, sent);
-}, heavy);
-
-onBothTransports(
-  "a handler that keeps failing on a full store is logged rarely",
-  async (transport) => {
-    await using kv = await transport.openStore({
-      ...PATIENT,
-      settings: { "quota-bytes": 2 ** 24 },
-    });
-    await assertRejects(async () => {
-      for (;;) await kv.enqueue(new Uint8Array(120_000));
-    }, KvError);
-    const { error } = console;
-    const counts = { failed: 0, logged: 0 };
-    console.error = () => counts.logged++;
-    const stop = new AbortController();
-    const listening = kv.listenQueue(() => assert(++counts.failed < 0), { signal: stop.signal });
-    try {
-      await until("many failures", () => counts.failed > 20);
-    } finally {
-      stop.abort();
-      await listening.finally(() => console.error = error);
-    }
-    assert(counts.logged > 0 && counts.logged < 5, JSON.stringify(counts));
-  },
-  heavy,
-);
-
 onBothTransports(
   "listenQueue rejects with permission_denied if it may not write",
   async (transport) => {

@@ -59,6 +59,55 @@ export const DENO_KV_EXTENSION_CHECKS: Readonly<Record<string, (kv: DenoKv) => P
     throws(() => kv.cron("weekly", "0 0 * * 1", () => {}), /TypeError.*MON/);
   },
 
+  async "a paused queue delivers nothing, and a timeout fails an attempt that an operator then reruns"(
+    kv,
+  ) {
+    const queue = "steered";
+    await kv.pauseQueue({ queue });
+    await kv.enqueue("hangs", { queue, backoffSchedule: [3_600_000] });
+    const [stop, errors] = [new AbortController(), [] as unknown[]];
+    const listen = (signal: AbortSignal, handler: () => unknown) =>
+      kv.listenQueue(handler, {
+        queue,
+        signal,
+        timeoutMs: 1,
+        onError: (error) => errors.push(error),
+      });
+    const listening = listen(stop.signal, () => (stop.abort(), new Promise(() => {})));
+    const { ready, isPaused } = await kv.queueStats({ queue });
+    deepStrictEqual([ready, isPaused, stop.signal.aborted], [1, true, false]);
+    await kv.resumeQueue({ queue });
+    await listening;
+    const { value: waiting } = await kv.delayedMessages({ queue }).next();
+    deepStrictEqual([waiting.attempts, waiting.error, errors.length], [1, `${errors[0]}`, 1]);
+    ok(waiting.error.startsWith("TimeoutError") && waiting.dueAt.getTime() > Date.now());
+    deepStrictEqual(await kv.runDelayed({ key: waiting.key }), 1);
+    const again = new AbortController();
+    await listen(again.signal, () => again.abort());
+    deepStrictEqual(await kv.count({ prefix: ["raftkv:queue", "named", queue] }), 1);
+  },
+
+  async "a message with an id is replaced, repeats whether it fails or not, and is cancelled while it runs"(
+    kv,
+  ) {
+    const queue = "repeating";
+    const options = { queue, messageId: "check/7", repeatMs: 1, backoffSchedule: [] };
+    await kv.enqueue("replaced", { ...options, delay: 3_600_000 });
+    const refused = kv.atomic().check({ key: ["none"], versionstamp: "0".repeat(20) });
+    deepStrictEqual(await refused.cancelMessage("check/7", { queue }).commit(), { ok: false });
+    deepStrictEqual((await kv.queueStats({ queue })).delayed, 1);
+    await kv.atomic().set(["monitors", 7], true).enqueue("current", options).commit();
+    const [stop, runs] = [new AbortController(), [] as unknown[]];
+    await kv.listenQueue(async (value) => {
+      if (runs.push(value) === 1) throw new Error("Down");
+      if (runs.length < 3) return;
+      await kv.atomic().delete(["monitors", 7]).cancelMessage("check/7", { queue }).commit();
+      stop.abort();
+    }, { queue, signal: stop.signal, onError() {} });
+    deepStrictEqual(runs, ["current", "current", "current"]);
+    deepStrictEqual(await kv.count({ prefix: ["raftkv:queue", "named", queue] }), 1);
+  },
+
   async "a watch of a prefix yields each change with its decoded key and value, and resumes"(kv) {
     const bytes = Uint8Array.of(0, 255);
     const before = await kv.set(["w", "old"], new Date(1));

@@ -35,14 +35,20 @@ Deno.test("majorityDateMs is a time that a quorum of clocks has reached, and unk
       [`n${at + 1}` as NodeId, { timeMs, receivedMs: 0, skewMs: 0 }] as const
     );
     const { clock } = hostWithClock({ dateMs: () => 90_500, nowMs: () => 500 });
-    return majorityDateMs({ configuration: members(3), reports: new Map(reports) }, clock);
+    return majorityDateMs({
+      id: "n1" as NodeId,
+      configuration: members(3),
+      reports: new Map(reports),
+    }, clock);
   };
   assertEquals(
     [
       majorityDateOf(90_000),
       majorityDateOf(90_000, 50_000),
       majorityDateOf(90_000, 50_000, 10_000),
+      // The node's own clock has been set since its report.
+      majorityDateOf(10_000, 95_000),
     ],
-    [undefined, 50_500, 50_500],
+    [undefined, 50_500, 50_500, 90_500],
   );
 });

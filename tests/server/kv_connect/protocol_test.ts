@@ -150,10 +150,8 @@ Deno.test("atomic_write returns the indexes of the failed checks", async () => {
     .flatMap((versionstamp) =>
       [0, 1, 2, 3].map((relation) => ({ key: SET.key, versionstamp, relation }))
     );
-  assertEquals(await output(write({ checks })), {
-    status: 2,
-    failedChecks: [0, 2, 5, 6, 7, 8, 11],
-  });
+  const { status, failedChecks } = await output(write({ checks }));
+  assertEquals([status, failedChecks], [2, [0, 2, 5, 6, 7, 8, 11]]);
 });
 
 Deno.test("a token can access only the Deno KV keys that its roles allow, and revoking it ends its watch", async () => {

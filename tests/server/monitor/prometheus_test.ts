@@ -38,6 +38,11 @@ const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
   RaftKVBackupBehind: ['raftkv_backup_behind_seconds{target="directory"}', "30+0", "31+0"],
   RaftKVBackupFarBehind: ['raftkv_backup_behind_seconds{target="bucket"}', "5+0", "3601+0"],
   RaftKVBackupKeyMissing: ["raftkv_backup_lacks_key", "0+0", "1+0"],
+  RaftKVQueueStuck: ['raftkv_queue_oldest_ready_age_seconds{queue="a"}', "300+0", "301+0"],
+  RaftKVQueueFailures: ['raftkv_queue_messages{queue="a",state="failed"}', "0+0", "1+0"],
+  RaftKVQueuePaused: ['raftkv_queue_paused{queue="b"}', "0+0", "1+0"],
+  RaftKVScheduleOverdue: ['raftkv_schedule_overdue_seconds{queue="a/cron:c"}', "0+0", "30+60"],
+  RaftKVQueueMetricsIncomplete: ["raftkv_queue_metrics_incomplete", "0+0", "1+0"],
 };
 
 const BACKGROUND = [

@@ -1,6 +1,6 @@
 // Schedules of Deno KV in an app with three copies, each beside its member.
 
-import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertMatch, assertRejects } from "@std/assert";
 import { ClaimLostError, type Fetch } from "@raftkv/client";
 import {
   type DenoKv,
@@ -184,6 +184,62 @@ test("a full store is reported once, and the latest time runs when it has room a
   assertEquals([app.runs, app.errors.map((error) => (error as KvError).code)], [[6], [
     "quota_exceeded",
   ]]);
+});
+
+test("a run that hangs makes its schedule overdue, which onError is told once", async (app) => {
+  const kv = await app.start(0, EVERY_TEN, { handler: () => new Promise(() => {}) });
+  const schedule = async () => (await kv.queueStats({ queue: "cron:job" })).schedule!;
+  await app.until(48);
+  assertEquals([app.errors, (await schedule()).isOverdue], [[], false]);
+  await app.until(120);
+  const { isOverdue, nextAt, lastRun } = await schedule();
+  assertEquals([isOverdue, app.secondOf(nextAt!.getTime()), lastRun], [true, 20, null]);
+  assertEquals([app.runs, app.errors.length], [[10], 1]);
+  assertMatch(`${app.errors[0]}`, /job is overdue since .*:20\.000Z.*timeoutMs/);
+});
+
+test("timeoutMs ends a run that hangs, so that the next ones run, and the last shows its result", async (app) => {
+  const handler = () => app.runs.length === 1 ? new Promise(() => {}) : undefined;
+  const kv = await app.start(0, EVERY_TEN, { handler, timeoutMs: 2_000, backoffSchedule: [] });
+  const lastRun = async () => (await kv.queueStats({ queue: "cron:job" })).schedule!.lastRun!;
+  await app.until(13);
+  assertMatch((await lastRun()).error!, /^TimeoutError: .* may overlap the next run/);
+  await app.until(21);
+  const { dueAt, error } = await lastRun();
+  assertEquals([app.runs, app.secondOf(dueAt.getTime()), error], [[10, 20], 20, null]);
+});
+
+test("a paused schedule is not overdue, and runs its latest time when it resumes", async (app) => {
+  const [kv] = await Promise.all([0, 1].map((at) => app.start(at, EVERY_TEN)));
+  await app.until(1);
+  await kv!.pauseQueue({ queue: "cron:job" });
+  await app.until(65);
+  const { isPaused, ready, schedule } = await kv!.queueStats({ queue: "cron:job" });
+  assertEquals([isPaused, ready, schedule?.isOverdue], [true, 0, false]);
+  await kv!.resumeQueue({ queue: "cron:job" });
+  await app.until(66);
+  assertEquals([app.runs, app.errors], [[60], []]);
+});
+
+test("runSchedule adds one run on three copies, which waits for an earlier one", async (app) => {
+  const handler = () => app.until(13);
+  const [kv] = await Promise.all([0, 1, 2].map((at) => app.start(at, EVERY_TEN, { handler })));
+  await app.until(11);
+  await Promise.all([kv!.runSchedule("job"), kv!.runSchedule("job")]);
+  await app.until(21);
+  assertEquals([app.runs.length, app.runs[0], app.runs[2]], [3, 10, 20]);
+  assert(app.runs[1]! > 13 && app.runs[1]! < 15, `${app.runs}`);
+  await assertRejects(() => kv!.runSchedule("other"), TypeError, "No program has started");
+});
+
+test("a schedule is not overdue for the times of an expression that no copy has any more", async (app) => {
+  const kv = await app.start(0, "0 0 29 2 *");
+  await app.until(1);
+  const canary = await app.start(1, EVERY_TEN);
+  await app.until(12);
+  await canary.close();
+  await app.until(55);
+  assertEquals((await kv.queueStats({ queue: "cron:job" })).schedule?.isOverdue, false);
 });
 
 test("the signal ends a schedule after its running handler", async (app) => {

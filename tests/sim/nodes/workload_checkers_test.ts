@@ -198,7 +198,7 @@ async function checkMessage(
   for (let at = 0; at < deliveries; at++) {
     checker.onDelivery(0, { listener, atMs: at * 10_000, heldMs, isHandled: true });
   }
-  checker.check(new Map(isGivenUp ? [[0, 1]] : []), { mayBeFull: false });
+  checker.check(new Map(isGivenUp ? [[0, 1]] : []));
 }
 
 Deno.test("QueueChecker rejects a message that is lost, spurious, abandoned early or redelivered without cause", async () => {

@@ -5,7 +5,7 @@ import { openKv } from "@raftkv/denokv";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
-import { drain, failAll } from "../../support/client/failed_messages.ts";
+import { drain, failAll, listen } from "../../support/client/failed_messages.ts";
 import { needs } from "../../support/needs.ts";
 import { CLOSED } from "./scene.ts";
 
@@ -105,13 +105,49 @@ Deno.test(
       await page.click("mail");
     });
 
+    await test.step("a delayed message shows its last error, and can be run or discarded", async () => {
+      await mail.enqueue("retried", { backoffSchedule: [HOUR_MS] });
+      {
+        await using _ = listen(mail, () => Promise.reject(new Error("Greylisted")));
+        await page.shows("#delayed", /Error: Greylisted\s+"retried"\s+Due .* · 1 attempt/);
+      }
+      await mail.enqueue("daily", { messageId: "digest", delay: HOUR_MS, repeatMs: 24 * HOUR_MS });
+      await page.shows("#delayed", /"daily"\s+Due .* · every 24 h · 0 attempts · id:digest/);
+      for (const name of ["Discard id:digest", "Discard"]) await page.click(name);
+      await page.shows("#delayed", /Discarded 1 message\./);
+      await page.shows("#queue-list", /mail\s+0\s+–\s+0\s+1\s+1$/);
+      for (const name of ["Run all", "Run"]) await page.click(name);
+      await page.shows("#delayed", /Released 1 message\./);
+      assertEquals(await drain(mail), ["retried"]);
+    });
+
+    await test.step("a schedule shows its state, and can be paused, resumed and run", async () => {
+      const stop = new AbortController();
+      const running = images.cron("leap", "0 0 29 2 *", () => stop.abort(), {
+        signal: stop.signal,
+      });
+      await page.shows("#queue-list", /images\/cron:leap/);
+      await page.click("images/cron:leap");
+      await page.shows("#controls", /0 0 29 2 \* in UTC\s+Last run\s+None\s+Next time\s+2[89] Feb/);
+      await page.click("Pause");
+      await page.shows("#queue-list", /cron:leap\s+paused/);
+      await page.click("Run now");
+      await page.shows("#controls", /Asked for a run/);
+      await assertAccessible(page);
+      assertFalse(stop.signal.aborted);
+      await page.click("Resume");
+      await running;
+      await page.shows("#controls", /Not paused[^]*Last run\s+.*, succeeded/);
+      await page.click("mail");
+    });
+
     await test.step("a token that can only read one queue sees only that queue, and no action buttons", async () => {
       const { auth } = site.connect(node, { token: site.root });
       await auth.putRole("mail", { read: ["deno/mail/'raftkv:queue'/"] });
       await page.click("Sign out");
       await signIn((await auth.createToken("viewer", { roles: ["mail"] })).token);
       await page.shows(".messages", /"unseen"/);
-      assertFalse(/images|Retry|Discard/.test(await page.textOf("main")));
+      assertFalse(/images|Retry|Discard|Resume/.test(await page.textOf("main")));
     });
     assertEquals(page.errors, []);
   },

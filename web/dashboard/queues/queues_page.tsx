@@ -1,7 +1,8 @@
 // The page of queues: their backlogs, and the messages of one of them.
 
-import type { JSX } from "preact";
-import { type QueueState, readOldestWaitingMessage } from "@raftkv/denokv/queues";
+import { Fragment, type JSX } from "preact";
+import type { QueueState } from "@raftkv/core/queues";
+import { readOldestWaitingMessage } from "@raftkv/denokv/queues";
 import { useState } from "preact/hooks";
 import { formatDuration, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
@@ -11,7 +12,8 @@ import { Icon } from "../ui/icon.tsx";
 import { QueryResultView } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useQuery } from "../ui/use_query.ts";
-import { FailedMessagesCard } from "./failed_card.tsx";
+import { ControlsCard } from "./controls_card.tsx";
+import { MessagesCard } from "./messages_card.tsx";
 import { isStuck, QUEUE_ADAPTER, useQueues } from "./use_queues.ts";
 
 /** Shows the queues that the token may read. */
@@ -58,8 +60,14 @@ function QueueTableAndDetails({ queues }: { readonly queues: readonly QueueState
             </table>
           )}
       </Card>
-      {open && open.ready > 0 && <OldestMessageCard queue={open} />}
-      {open && <FailedMessagesCard key={open.path} queue={open} />}
+      {open && (
+        <Fragment key={open.path}>
+          <ControlsCard queue={open} />
+          {open.ready > 0 && <OldestMessageCard queue={open} />}
+          <MessagesCard queue={open} state="failed" />
+          <MessagesCard queue={open} state="delayed" />
+        </Fragment>
+      )}
     </>
   );
 }
@@ -85,6 +93,14 @@ function QueueRow(
     <tr aria-current={isOpen}>
       <th scope="row">
         <a href={hrefOf({ page: "queues", queue: path })}>{path}</a>
+        {(queue.isPaused || queue.schedule?.isOverdue) && (
+          <>
+            {" "}
+            <span class="verdict warning">
+              <Icon name="warning" /> {queue.isPaused ? "paused" : "overdue"}
+            </span>
+          </>
+        )}
       </th>
       {cells.map(({ text, isMarked }, at) => (
         <td key={at} class="number" data-title={COLUMN_TITLES[at]}>

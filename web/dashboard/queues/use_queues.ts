@@ -1,6 +1,7 @@
 // The queues as the node that serves the page has them.
 
-import { listQueues, type QueueState, type QueueStore } from "@raftkv/denokv/queues";
+import { listQueues, type QueueState } from "@raftkv/core/queues";
+import type { QueueStore } from "@raftkv/denokv/queues";
 import type { TypeOf } from "@raftkv/core/api";
 import { readStale, send } from "../api/store.ts";
 import { useSession } from "../session.ts";
@@ -14,6 +15,10 @@ export const QUEUE_ADAPTER: QueueStore = {
   folder: (fields) => readStale("folder", fields),
   listPage: ({ reverse, ...fields }) =>
     readStale("range", { ...fields, order: reverse ? "desc" : "asc" }) as Promise<TypeOf<"Page">>,
+  async valueAt(key) {
+    const { items } = await QUEUE_ADAPTER.listPage({ start: key, end: `${key}\0`, limit: 1 });
+    return items[0]?.value;
+  },
   count: async (range) =>
     (await readStale("range", { ...range, countOnly: true }) as TypeOf<"Count">).count,
   async commitEach(txns) {
@@ -39,7 +44,7 @@ export function useQueues(): Query<QueuesPollResult> {
     const restMs = (previous?.nextPollMs ?? 0) - performance.now();
     await new Promise((resolve) => setTimeout(resolve, restMs));
     const startMs = performance.now();
-    const states = await listQueues(QUEUE_ADAPTER, {
+    const { queues: states } = await listQueues(QUEUE_ADAPTER, {
       readable: permissions.read,
       dateMs: timeMs,
     });
@@ -50,6 +55,6 @@ export function useQueues(): Query<QueuesPollResult> {
 }
 
 /** Whether a message has waited for so long that listeners are missing or too slow. */
-export function isStuck({ readySinceMs }: QueueState, dateMs: number): boolean {
-  return readySinceMs !== null && dateMs - readySinceMs >= STUCK_AFTER_WAIT_MS;
+export function isStuck({ readySinceMs, isPaused }: QueueState, dateMs: number): boolean {
+  return !isPaused && readySinceMs !== null && dateMs - readySinceMs >= STUCK_AFTER_WAIT_MS;
 }

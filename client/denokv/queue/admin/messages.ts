@@ -3,34 +3,49 @@
 import type { KeyValueJson } from "@raftkv/core/api";
 import { printValue } from "@raftkv/core/deno-kv";
 import { parseStoredObject, type StoredObjectProperties } from "@raftkv/core/deno-kv/object";
-import { UNREADABLE_ERROR_PREFIX } from "../names.ts";
 import {
-  dueMessageRange,
-  failedKeyOf,
-  idOfKey,
-  parseTimeMsFromKey,
+  DELAYED_FOLDERS,
+  type IdRecord,
+  keyInQueue,
   prefixOfQueue,
-} from "./paths.ts";
+  splitDelayedFolder,
+  timeMsOfKey,
+  UNREADABLE_ERROR_PREFIX,
+} from "@raftkv/core/queues";
+import { idOfKey, keyOfId, MESSAGE_ID_PREFIX } from "./message_ids.ts";
 import type { QueueStore } from "./store.ts";
+
+/** The states of the messages that an operator can change. */
+export type MessageState = "failed" | "delayed";
+
+/** One page of messages. `next` is the `after` of the following page, or null on the last. */
+export interface MessagePage {
+  /** The messages. */
+  readonly messages: readonly QueueMessage[];
+  /** Where the next page begins. */
+  readonly next: string | null;
+}
 
 /** A waiting or failed queue message, as it is shown to an operator. */
 export interface QueueMessage {
-  /** The id by which an operator selects the message among the failed ones of its queue. */
+  /** The id by which an operator selects the message among the failed or delayed ones of its queue. */
   readonly id: string;
   /** The message's key in the store. */
   readonly key: string;
   /**
-   * The time at which the message became due, or failed for good, in milliseconds since 1970; null
+   * The time at which the message is due, or failed for good, in milliseconds since 1970; null
    * if its key holds no time.
    */
   readonly timeMs: number | null;
   /** The number of failed delivery attempts. */
   readonly attempts: number;
   /**
-   * The stored error of the last attempt if the message has failed for good, or the reason why a
-   * listener could not decode it; else null.
+   * The stored error of the last attempt, or the reason why a listener could not decode the message;
+   * else null.
    */
   readonly error: string | null;
+  /** The interval in milliseconds at which the message repeats; null if it does not. */
+  readonly repeatMs: number | null;
   /**
    * The message's value in the notation of Deno KV, as one line that is safe to show. A long value
    * is truncated.
@@ -50,7 +65,10 @@ export async function readOldestWaitingMessage(
   path: string,
   { dateMs }: { readonly dateMs: number },
 ): Promise<QueueMessage | null> {
-  const ranges = [{ prefix: prefixOfQueue(path, "ready") }, dueMessageRange(path, dateMs)];
+  const ranges = [
+    { prefix: prefixOfQueue(path, "ready") },
+    ...DELAYED_FOLDERS.map((folder) => splitDelayedFolder(path, folder, { dateMs }).due),
+  ];
   const pages = await Promise.all(ranges.map((range) => store.listPage({ ...range, limit: 1 })));
   const messages = pages.flatMap(({ items }) => items.map(messageOf));
   return messages.sort((one, other) => (one.timeMs ?? 0) - (other.timeMs ?? 0))[0] ?? null;
@@ -65,21 +83,61 @@ export async function readFailedMessagePage(
   store: QueueStore,
   path: string,
   { limit, after = "" }: { readonly limit: number; readonly after?: string | undefined },
-): Promise<{ readonly messages: readonly QueueMessage[]; readonly next: string | null }> {
+): Promise<MessagePage> {
   const prefix = prefixOfQueue(path, "failed");
-  const end = failedKeyOf(path, after);
+  const end = keyOfId(after, { path, folder: "failed" });
   const range = end === null ? { prefix } : { start: prefix, end };
   const { items, cursor } = await store.listPage({ ...range, limit, reverse: true });
   const messages = items.map(messageOf);
   return { messages, next: cursor === null ? null : messages.at(-1)?.id ?? null };
 }
 
-/** Returns the entry of the failed message with an id; null if there is none. */
-export async function readFailedMessageEntry(
+/**
+ * Returns the messages that are not due at `dateMs`, the earliest first.
+ *
+ * @param options `after` is the `next` of the previous page.
+ */
+export async function readDelayedMessagePage(
   store: QueueStore,
-  { path, id }: { readonly path: string; readonly id: string },
+  path: string,
+  { limit, after, dateMs }: {
+    readonly limit: number;
+    readonly after?: string | undefined;
+    readonly dateMs: number;
+  },
+): Promise<MessagePage> {
+  const pages = await Promise.all(DELAYED_FOLDERS.map(async (folder) => {
+    const prefix = prefixOfQueue(path, folder);
+    const { later } = splitDelayedFolder(path, folder, { dateMs });
+    const start = after === undefined ? later.start : `${prefix}${after}\0`;
+    const { items, cursor } = await store.listPage({ ...later, start, limit });
+    return {
+      cursor,
+      items: items.map((entry) => ({ entry, rest: entry.key.slice(prefix.length) })),
+    };
+  }));
+  const merged = pages.flatMap(({ items }) => items).sort((a, b) => a.rest < b.rest ? -1 : 1);
+  // A page that was cut short by its size says nothing about the times after its end.
+  const ends = pages.flatMap(({ items, cursor }) => cursor === null ? [] : items.at(-1)!.rest);
+  const shown = merged.filter(({ rest }) => ends.every((end) => rest <= end)).slice(0, limit);
+  const isLast = ends.length === 0 && shown.length === merged.length;
+  return {
+    messages: shown.map(({ entry }) => messageOf(entry)),
+    next: isLast ? null : shown.at(-1)!.rest,
+  };
+}
+
+/** Returns the entry of the failed or delayed message with an id; null if there is none. */
+export async function readMessageEntry(
+  store: QueueStore,
+  { path, state, id }: { readonly path: string; readonly state: MessageState; readonly id: string },
 ): Promise<KeyValueJson | null> {
-  const key = failedKeyOf(path, id);
+  let key = keyOfId(id, { path, folder: state });
+  if (state === "delayed" && id.startsWith(MESSAGE_ID_PREFIX)) {
+    const messageId = id.slice(MESSAGE_ID_PREFIX.length);
+    const { time }: IdRecord = Object(await store.valueAt(keyInQueue(path, "ids", messageId)));
+    key = typeof time === "string" ? keyInQueue(path, "delayed+ids", time, messageId) : null;
+  }
   if (key === null) return null;
   const { items: [entry] } = await store.listPage({ prefix: key, limit: 1 });
   return entry?.key === key ? entry : null;
@@ -100,7 +158,8 @@ export function retryableObjectOf(entry: KeyValueJson): StoredObjectProperties |
 function messageOf(entry: KeyValueJson): QueueMessage {
   const encoded = encodedValueOfEntry(entry);
   const object = parseStoredObject(encoded);
-  const [attempts, error] = ["attempts", "error"].map((name) => object?.primitive(name));
+  const [attempts, repeatMs] = ["attempts", "repeatMs"].map((name) => object?.primitive(name));
+  const error = object?.primitive("error") ?? object?.primitive("lastError");
   const printed = printValue(object?.property("value") ?? encoded, {
     lengthMax: VALUE_PREVIEW_LENGTH_MAX,
   });
@@ -109,9 +168,10 @@ function messageOf(entry: KeyValueJson): QueueMessage {
   return {
     id: idOfKey(entry.key),
     key: entry.key,
-    timeMs: parseTimeMsFromKey(entry.key),
+    timeMs: timeMsOfKey(entry.key),
     attempts: typeof attempts === "number" ? attempts : 0,
     error: typeof error === "string" ? error : null,
+    repeatMs: typeof repeatMs === "number" ? repeatMs : null,
     value: value.length > VALUE_PREVIEW_LENGTH_MAX ? `${cut}…` : value,
     isRetryable: retryableObjectOf(entry) !== null,
   };

@@ -1,5 +1,5 @@
 /**
- * Shows the queues of Deno KV to an operator, and retries or discards their failed messages.
+ * Shows the messages of Deno KV's queues to an operator, and steers queues and schedules.
  * `raftkv queue` and the dashboard use it. It needs only the store's own keys and transactions, so it
  * runs in a browser, and no program that uses a queue loads it.
  *
@@ -7,18 +7,19 @@
  */
 
 export {
-  discardFailed,
-  type FailedMessageCounts,
-  type FailedMessageSelection,
-  retryFailed,
-  type RetryOrDiscardOptions,
+  type ChangeCounts,
+  changeMessages,
+  type ChangeOptions,
+  type MessageSelection,
 } from "./changes.ts";
+export { setPaused, triggerSchedule } from "./controls.ts";
 export {
+  type MessagePage,
+  type MessageState,
   type QueueMessage,
-  readFailedMessageEntry,
+  readDelayedMessagePage,
   readFailedMessagePage,
+  readMessageEntry,
   readOldestWaitingMessage,
 } from "./messages.ts";
-export { isQueuePath, prefixOfQueue } from "./paths.ts";
-export { listQueues, type QueueState, readQueueState } from "./states.ts";
 export type { QueueStore } from "./store.ts";

@@ -15,8 +15,6 @@
 // Exceptions:
 // - A lease may have ended if the first listener has died. It may also have ended if a write or an
 //   outage of either listener took a quarter of the lease.
-// - Repeated deliveries and I76 are not checked once the store may be full, as after `quota` or
-//   `full-disk`. Listeners may then handle messages without claiming them in the store.
 
 import { check, isNotApplied } from "./failures.ts";
 
@@ -105,9 +103,8 @@ export class QueueChecker {
    *
    * @param failed The ids of the messages that the queue gave up on, each with the number of
    *   attempts that ended because a listener lost the message.
-   * @param options `mayBeFull`: whether listeners may have handled messages without claiming them.
    */
-  check(failed: ReadonlyMap<number, number>, { mayBeFull }: { readonly mayBeFull: boolean }): void {
+  check(failed: ReadonlyMap<number, number>): void {
     for (const { id, isPoison, outcome, deliveries } of this.#messages) {
       const message = `Message ${id}, delivered at [${deliveries.map(({ atMs }) => atMs)}],`;
       const losses = failed.get(id);
@@ -119,7 +116,6 @@ export class QueueChecker {
         const attempts = losses + (isPoison ? deliveries.length : 0);
         check.queue(attempts >= DELIVERY_ATTEMPTS, `${message} was given up with attempts left`);
       }
-      if (mayBeFull) continue;
       const pairs = deliveries.slice(1).map((second, at) => ({ first: deliveries[at]!, second }));
       const repeats = pairs.filter(({ first, second }) =>
         !mayLeaseHaveExpired(first, second)

@@ -1,0 +1,29 @@
+// The findings of `raftkv health` about queues and schedules. They come from reads with the caller's
+// token, so they name only queues that it may read.
+
+import type { Finding } from "@raftkv/core/api/findings";
+import { listQueues, MONITORED_MAX, queueFindingsOf } from "@raftkv/core/queues";
+import type { Invocation } from "../../command.ts";
+import { requestEach } from "../../connect/connection.ts";
+import { queueStoreOf } from "../queue/store.ts";
+import type { NodeView } from "./splits.ts";
+
+/** Reads the queues at a node that can serve requests. `note` says why some or all were not checked. */
+export async function checkQueues(
+  invocation: Invocation,
+  views: readonly NodeView[],
+): Promise<{ readonly findings: readonly Finding[]; readonly note?: string }> {
+  // A node of a program's own state machine has no memory quota, and no queues.
+  const node = views.find(({ health, status }) => health.status === "ok" && status?.memory);
+  if (node === undefined) return { findings: [] };
+  const [result] = await requestEach(invocation, async (client) => {
+    const { permissions: { read: readable }, timeMs: dateMs } = await client.describeNode();
+    const store = queueStoreOf(client, { consistency: "stale" });
+    const { queues, isCut } = await listQueues(store, { readable, dateMs, max: MONITORED_MAX });
+    return { findings: queueFindingsOf(queues, dateMs), isCut };
+  }, { urls: [node.endpoint] });
+  if ("error" in result!) return { findings: [], note: `cannot check the queues: ${result.error}` };
+  const { findings, isCut } = result!;
+  const limit = `${MONITORED_MAX.queues} queues and ${MONITORED_MAX.databases} databases`;
+  return { findings, ...isCut && { note: `checked only the first ${limit}` } };
+}
