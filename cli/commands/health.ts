@@ -67,10 +67,9 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
   );
   const isDefault = userGivenEndpoints(invocation).length === 0;
   const views = respondingNodeViews(responses.given);
-  const queues = await checkQueues(invocation, views);
   const { nodes, findings } = buildHealthReport(
     isDefault ? withoutSilentNonMembers(responses) : responses,
-    queues.findings,
+    await checkQueues(invocation, views),
   );
   const reasons = new Set(views.flatMap(({ unchecked }) => unchecked ?? []));
   const lines = [
@@ -81,7 +80,6 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
   const json = nodes.map((node) => ({ ...node, comparison: compared?.comparison }));
   await output.result({ json, text: lines.join("\n") });
   for (const reason of reasons) await output.note(`cannot look for findings: ${reason}`);
-  if (queues.note !== undefined) await output.note(queues.note);
   // Only the given endpoints count here: a split that involves other nodes must not fail the probe
   // of a healthy node.
   const [split] = findSplitBrains(views);

@@ -20,7 +20,7 @@ export {
 export { asFormat15, withoutNodeForms } from "./portable.ts";
 export { END } from "./token.ts";
 export { readableOfV8, STEP_BYTES, writeJsonValue } from "./v8_json.ts";
-export { unwrapOpaque } from "../kv/records/deno_value.ts";
+export { unwrapOpaque, wrapOpaque } from "../kv/records/deno_value.ts";
 export type { Steps } from "../steps.ts";
 export { V8Writer } from "./v8_writer.ts";
 export {

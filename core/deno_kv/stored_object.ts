@@ -1,5 +1,5 @@
 /**
- * Reads and removes the properties of an object that a Deno KV program has stored, without needing
+ * Reads and changes the properties of an object that a Deno KV program has stored, without needing
  * a runtime that can deserialize it.
  *
  * @module
@@ -12,7 +12,7 @@ import { readUtf8, toUtf8BinaryString } from "../codec/utf8.ts";
 import { type EncodedValue, unwrapOpaque, wrapOpaque } from "../kv/records/deno_value.ts";
 import { ENCODING } from "../kv_connect/constants.ts";
 import type { KeyPart } from "../kv_connect/tuple.ts";
-import { isPrimitive, type Primitive, type Token } from "./token.ts";
+import { END, isPrimitive, type Primitive, type Token } from "./token.ts";
 import { V8_FORMAT_TAGS } from "./v8_format.ts";
 import { V8Reader } from "./v8_reader.ts";
 import { v8OfTokens } from "./v8_writer.ts";
@@ -32,15 +32,15 @@ export interface StoredObjectProperties {
    */
   keys(name: string): readonly (readonly KeyPart[])[] | null;
   /**
-   * Returns the encoded object without the named properties. Only those with primitive values are
-   * removed, and the rest is unchanged.
+   * Returns the encoded object with other primitive properties. Undefined removes one. The others keep
+   * their bytes. Null if that would remove an object before a reference, in V8's format.
    */
-  without(names: readonly string[]): EncodedValue;
+  with(changes: Readonly<Record<string, Primitive>>): EncodedValue | null;
 }
 
 /**
  * Returns access to the properties of a stored value, in JSON or V8's format. Null if the value is
- * not a plain object that can be read, or is in V8's format and has more than 127 properties.
+ * not a plain object that can be read, or is in V8's format and has more than 120 properties.
  */
 export function parseStoredObject(
   { encoding, value }: EncodedValue,
@@ -71,11 +71,9 @@ function storedObjectFromJson(json: unknown): StoredObjectProperties | null {
       const isKey = (key: unknown) => Array.isArray(key) && key.every(isPrimitiveKeyPart);
       return Array.isArray(keys) && keys.every(isKey) ? keys : null;
     },
-    without(names) {
-      const kept = [...properties].filter(([name, value]) =>
-        !names.includes(name) || !isPrimitive(value)
-      );
-      return encoded(Object.fromEntries(kept));
+    with(changes) {
+      const kept = [...properties].filter(([name]) => !Object.hasOwn(changes, name));
+      return encoded(Object.fromEntries([...kept, ...definedEntriesOf(changes)]));
     },
   };
 }
@@ -96,9 +94,9 @@ interface V8SerializedProperty {
 
 /**
  * Maximum number of properties of a supported object. V8 ends an object with its number of
- * properties, which fits in one byte up to this limit.
+ * properties, which fits in one byte up to 127. That leaves room for `with` to add some.
  */
-const PROPERTIES_MAX = 127;
+const PROPERTIES_MAX = 120;
 
 function storedObjectFromV8(serialized: Uint8Array): StoredObjectProperties | null {
   const reader = new V8Reader(serialized);
@@ -118,15 +116,32 @@ function storedObjectFromV8(serialized: Uint8Array): StoredObjectProperties | nu
       return property === undefined ? null : encodePropertyValue(property);
     },
     keys: (name) => keysOfTokens(named(name)?.tokens ?? []),
-    // Only objects have ordinals, so the references of the other properties stay valid.
-    without(names) {
-      const kept = properties.filter(({ name, tokens }) =>
-        !names.includes(name) || !isPrimitive(tokens[0])
+    with(changes) {
+      // To remove an object changes the ordinals of those after it, by which references name them.
+      const lastWithReference = properties.findLastIndex(({ tokens }) =>
+        tokens.some((token) => !isPrimitive(token) && token.kind === "reference")
       );
-      const end = Uint8Array.of(V8_FORMAT_TAGS.objectEnd, kept.length);
-      return wrapOpaque(concatBytes([head, ...kept.map(({ bytes }) => bytes), end]), ENCODING.v8);
+      const isKept = ({ name }: V8SerializedProperty) => !Object.hasOwn(changes, name);
+      const objects = properties.filter(({ tokens }, at) =>
+        at < lastWithReference && !isPrimitive(tokens[0])
+      );
+      if (!objects.every(isKept)) return null;
+      const kept = properties.filter(isKept);
+      const tokens = definedEntriesOf(changes).flatMap((
+        [name, value],
+      ): Token[] => [{ kind: "name", name }, value]);
+      const added = v8OfTokens([{ kind: "object" }, ...tokens, END]);
+      const addedReader = new V8Reader(added);
+      addedReader.next();
+      const all = [...kept, ...readTopLevelProperties(addedReader, added)];
+      const end = Uint8Array.of(V8_FORMAT_TAGS.objectEnd, all.length);
+      return wrapOpaque(concatBytes([head, ...all.map(({ bytes }) => bytes), end]), ENCODING.v8);
     },
   };
+}
+
+function definedEntriesOf(changes: Readonly<Record<string, Primitive>>): [string, Primitive][] {
+  return Object.entries(changes).filter(([, value]) => value !== undefined);
 }
 
 function keysOfTokens(tokens: readonly Token[]): KeyPart[][] | null {

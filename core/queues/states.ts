@@ -55,6 +55,7 @@ export const MONITORED_MAX: ListingLimits = { databases: 1_000, queues: 200 };
 const DATABASES_PREFIX = "deno/";
 /** The number of queues that are read concurrently. */
 const CONCURRENT_QUEUE_READS_MAX = 4;
+const CONCURRENT_COUNTS_MAX = 32;
 /** More than the folders and keys that a queue has directly below its root. */
 const ROOT_CHILDREN_MAX = 32;
 
@@ -75,7 +76,7 @@ export async function listQueues(
   const databases = (await listNames(store, DATABASES_PREFIX, { readable, max: max.databases }))
     .filter(isDatabaseName);
   const queues: QueueState[] = [];
-  for (const database of databases.slice(0, max.databases)) {
+  for await (const database of withQueues(store, databases.slice(0, max.databases), { readable })) {
     const folder = prefixOfQueue(database, NAMED_QUEUES_KEY_PART);
     const names = await listNames(store, folder, { readable, max: max.queues - queues.length });
     const paths = names.map((quoted) => quoted.slice(1, -1)).filter(isQueueName)
@@ -91,6 +92,22 @@ export async function listQueues(
     if (queues.length > max.queues) return { queues: queues.slice(0, max.queues), isCut: true };
   }
   return { queues, isCut: databases.length > max.databases };
+}
+
+/** Yields the databases, except those that the caller can see have no queue. */
+async function* withQueues(
+  store: QueueReader,
+  databases: readonly string[],
+  { readable }: { readonly readable: readonly string[] },
+): AsyncGenerator<string> {
+  for (let at = 0; at < databases.length; at += CONCURRENT_COUNTS_MAX) {
+    const some = databases.slice(at, at + CONCURRENT_COUNTS_MAX);
+    const counts = await Promise.all(some.map((database) => {
+      const prefix = prefixOfQueue(database);
+      return readable.some((each) => prefix.startsWith(each)) ? store.count({ prefix }) : 1;
+    }));
+    yield* some.filter((_, index) => counts[index]! > 0);
+  }
 }
 
 /**

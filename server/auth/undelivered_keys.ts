@@ -3,6 +3,7 @@
 //
 // This is checked only before a proposal, since the entries of the log must replay as they did.
 
+import { Buffer } from "node:buffer";
 import { folderOfDatabase, isSerialized, storedKeyOf } from "@raftkv/core/deno-kv";
 import { parseStoredObject } from "@raftkv/core/deno-kv/object";
 import {
@@ -17,6 +18,11 @@ import {
 } from "@raftkv/core/kv";
 import { placeInQueueOf } from "@raftkv/core/queues";
 import type { Guard } from "./guard.ts";
+
+const FIELD = "keysIfUndelivered";
+/** A value with the field has its name in one of V8's two encodings, or in JSON, perhaps with an escape. */
+const V8_SPELLINGS = [Buffer.from(FIELD), Buffer.from(FIELD, "utf16le")];
+const JSON_SPELLINGS = [Buffer.from(FIELD), Buffer.from("\\u")];
 
 /** Returns the permissions of a command, with those for the keys that its messages name. */
 export function permissionsToPropose(
@@ -33,10 +39,13 @@ export function permissionsToPropose(
     if (!isNarrowIn.getOrInsertComputed(database, () => guard.check(caller, [all]) !== null)) {
       continue;
     }
+    const bytes = Buffer.from(value.value.buffer, value.value.byteOffset, value.value.length);
+    const spellings = value.encoding === "json" ? JSON_SPELLINGS : V8_SPELLINGS;
+    if (!spellings.some((spelling) => bytes.includes(spelling))) continue;
     const message = parseStoredObject(value);
     if (message === null && !isSerialized(value)) continue;
     // Keys that cannot be read here could be any.
-    const keys = message?.keys("keysIfUndelivered") ?? null;
+    const keys = message?.keys(FIELD) ?? null;
     for (const parts of keys ?? []) needed.push(writeOf(storedKeyOf({ database, parts })));
     if (keys === null) needed.push(all);
   }

@@ -110,7 +110,7 @@ function resembledExtensionOf(name: string): keyof KvEnqueueOptions | undefined 
     given.startsWith(word) || damerauLevenshteinDistance(given, word) <= 1;
   if (words.some((word) => isNear(word, "queue"))) return "queue";
   if (isNear(words.join(""), "repeat")) return "repeatMs";
-  return isNear(words.join(""), "messageid") ? "messageId" : undefined;
+  return ["jobid", "messageid"].some((id) => isNear(words.join(""), id)) ? "messageId" : undefined;
 }
 
 function checkBackoffs(schedule: readonly number[]): void {

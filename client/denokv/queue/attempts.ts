@@ -13,12 +13,12 @@ import type { Message } from "./layout.ts";
  *
  * - `excused`: it did not succeed while the consumer was closed or cut off from the store. The message
  *   may not be the cause, so it uses up no attempt. `from` is the key at which it waited.
- * - `lost`: its claim has expired. `spread` is random if the claim had other unfinished messages.
+ * - `lost`: its claim has expired. `isShared` says whether that had other unfinished messages.
  */
 export type AttemptResult =
   | { readonly kind: "handled" }
   | { readonly kind: "excused"; readonly from?: string }
-  | { readonly kind: "lost"; readonly spread: number }
+  | { readonly kind: "lost"; readonly isShared: boolean; readonly random: number }
   | {
     readonly kind: "failed";
     readonly error: string;
@@ -95,8 +95,11 @@ function retryOf(
   if (mustRunAlone(message)) {
     return { attempts: attempts + 1, losses: losses + 1, delayMs: undefined };
   }
-  // Growing random delays separate the messages of a claim from the one that has killed its process.
-  const spreadMs = result.spread * Math.min(1_000 * (4 ** losses - 1), SPREAD_MS_MAX);
+  // Growing random delays separate a message from the one that has killed its process. They are longer
+  // without retries, so that few messages are lost a second time and must run alone.
+  const growth = backoffMs === undefined ? losses + 2 : result.isShared ? losses : 0;
+  const limitMs = Math.min(SPREAD_MS_MAX, message.repeatMs || Infinity);
+  const spreadMs = result.random * Math.min(1_000 * (4 ** growth - 1), limitMs);
   return {
     attempts: backoffMs === undefined ? attempts : attempts + 1,
     losses: losses + 1,

@@ -4,7 +4,6 @@ import { KvError } from "@raftkv/client";
 import { toHex } from "@raftkv/core/bytes";
 import { STATUS } from "@raftkv/core/kv-connect";
 import type { ListenerConnection } from "../connection.ts";
-import { encodeValue } from "../value_codec.ts";
 import type { DeliveryRunner } from "./deliveries.ts";
 import type { WaitingMessage } from "./delivery.ts";
 import type { Claim } from "./held_claim.ts";
@@ -12,6 +11,7 @@ import {
   copyMutation,
   encodeLeaseTerms,
   keyExistsCheck,
+  reencodeMessage,
   remove,
   setMutation,
   unchangedCheck,
@@ -43,7 +43,7 @@ export async function claimMessages(
     // A message with a key that this listener may not write would otherwise stop it for good.
     if (waiting.length > 1) return await claimMessages(context, waiting.slice(0, 1));
     const message = withoutKeys(waiting[0]!.message);
-    const { data: value, encoding } = await encodeValue(message);
+    const { data: value, encoding } = await reencodeMessage(waiting[0]!.entry, message);
     const entry = { ...waiting[0]!.entry, value, encoding };
     const isClaimed = await writeClaim(context, [{ entry, message }]);
     if (isClaimed) context.onError(error);

@@ -1,6 +1,6 @@
 // The messages that a consumer has claimed: runs their handlers, and writes their results.
 
-import { inspect } from "node:util";
+import { format, inspect } from "node:util";
 import { ClaimLostError } from "@raftkv/client";
 import type { ListenerConnection } from "../connection.ts";
 import type { KvDelivery } from "../deno_kv.ts";
@@ -211,7 +211,9 @@ function wasClaimLostToOutage({ loss }: Delivery): boolean {
 }
 
 function failureOf(thrown: unknown): AttemptResult {
-  const text = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : inspect(thrown);
+  const text = thrown instanceof Error
+    ? format("%s: %s", thrown.name, thrown.message)
+    : inspect(thrown);
   return {
     kind: "failed",
     error: text.slice(0, ERROR_LENGTH_MAX).toWellFormed(),

@@ -1,7 +1,10 @@
 // The stored form of the messages and leases of a queue, and the mutations that change them.
 
+import { unwrapOpaque, wrapOpaque } from "@raftkv/core/deno-kv";
+import { parseStoredObject } from "@raftkv/core/deno-kv/object";
 import {
   type Check,
+  ENCODING,
   type KvEntry,
   type KvValue,
   type Mutation,
@@ -98,6 +101,22 @@ export function decodeMessageOrMarkUnreadable({ value, encoding }: QueueEntry): 
   } catch (error) {
     return standIn(new Uint8Array(value), error);
   }
+}
+
+/**
+ * Encodes the message of an entry with other counts and errors, or without its keys. Its value keeps its
+ * bytes: V8 may serialize a decoded array at twice the size, which a full store would refuse.
+ */
+export async function reencodeMessage(
+  entry: QueueEntry,
+  message: Message,
+): Promise<Required<KvValue>> {
+  const { attempts, losses, error, lastError, dueMs, keysIfUndelivered } = message;
+  const keys = keysIfUndelivered === undefined ? { keysIfUndelivered } : {};
+  const changed = entry.encoding === ENCODING.v8 &&
+    parseStoredObject(wrapOpaque(entry.value, entry.encoding))
+      ?.with({ attempts, losses, error, lastError, dueMs, ...keys });
+  return changed ? unwrapOpaque(changed.value) : await encodeValue(message);
 }
 
 /** Returns the value of an entry as it is stored. */

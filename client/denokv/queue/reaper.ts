@@ -73,7 +73,7 @@ export class Reaper {
       try {
         await this.#sweep(pauseMs);
       } catch (error) {
-        if (!isTransient(error) && !isQuotaExceeded(error)) throw error;
+        if (!isTransient(error)) throw error;
         this.#unrenewedMs.clear();
         this.#isWanted = true;
       }
@@ -95,7 +95,10 @@ export class Reaper {
         const version = lease.key + lease.versionstamp;
         const silentMs = (this.#unrenewedMs.get(version) ?? -pauseMs) + pauseMs;
         unrenewedMs.set(version, silentMs);
-        if (silentMs >= decodeLeaseTerms(lease).leaseMs) await this.#reap(lease);
+        if (silentMs >= decodeLeaseTerms(lease).leaseMs) {
+          // A claim that a full store refuses to end must not keep the others from ending.
+          await this.#reap(lease).catch((error) => isQuotaExceeded(error) || Promise.reject(error));
+        }
       }
       isLast = leases.length < KV_LIMITS.entries;
     }
@@ -114,7 +117,7 @@ export class Reaper {
     const context = { ...this.#context, outbox: this.#outbox };
     const resultOf = (): AttemptResult =>
       decodeLeaseTerms(lease).usesAttempt
-        ? { kind: "lost", spread: entries.length > 1 ? connection.random() : 0 }
+        ? { kind: "lost", isShared: entries.length > 1, random: connection.random() }
         : { kind: "excused" };
     const outcomes = await Promise.all(
       entries.map((running) => writeResult(context, { running, result: resultOf(), checks })),

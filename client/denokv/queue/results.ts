@@ -15,6 +15,7 @@ import {
   type QueueEntry,
   rangeOfEncodedKey,
   recordMutation,
+  reencodeMessage,
   remove,
   setMutation,
   storedValueOf,
@@ -122,7 +123,9 @@ async function mutationsAfter(
   const message = dropsKeys ? withoutKeys(decoded) : decoded;
   // A listener in another runtime may be able to decode a message that this one cannot.
   if (result.kind === "excused" || (result.kind === "lost" && message.isUnreadable)) {
-    const value = message === decoded ? storedValueOf(running) : await encodeValue(message);
+    const value = message === decoded
+      ? storedValueOf(running)
+      : await reencodeMessage(running, message);
     if (named !== undefined) return [...queue.waitingWithId(value, named), queue.wake];
     const from = result.kind === "excused" && result.from;
     return [from ? setMutation(from, value) : queue.waiting(value, 0), queue.wake];
@@ -145,11 +148,16 @@ async function mutationsAfter(
     mutations.push(...failed.keysIfUndelivered.map((key) => setMutation(encodeKey(key), value)));
   }
   if (next === undefined) {
-    if (failed) mutations.push({ ...queue.failed(await encodeValue(failed)), expireAtMs });
+    if (failed) {
+      mutations.push({ ...queue.failed(await reencodeMessage(running, failed)), expireAtMs });
+    }
     return [...mutations, ...freeing];
   }
   // A message that repeats is not kept as failed: a copy of each failed run could fill the store.
-  const [value, time] = [await encodeValue(next.message), formatTimeKeyPart(dateMs + next.delayMs)];
+  const [value, time] = [
+    await reencodeMessage(running, next.message),
+    formatTimeKeyPart(dateMs + next.delayMs),
+  ];
   const waiting = named
     ? queue.waitingWithId(value, { ...named, time })
     : [queue.waiting(value, next.delayMs)];

@@ -44,7 +44,7 @@ export function checkMemoryAdmission(
   if (growthBytes === 0 || leftBytes > 0) return growthBytes;
   if (isDuplicateOrExpired(state, command)) return 0;
   if (freeBytes > 0) return "wait";
-  if (command.kind !== "atomic_write" || !isExchange(state, command)) return "refuse";
+  if (!isExchange(state, command)) return "refuse";
   // A pending command could use up what this one deletes. Exchanges also add history without end.
   const isHistoryLarge = usage.history > 2 * historyBytesMaxOf(usage, quotaBytes);
   return pendingBytes > 0 || isHistoryLarge ? "wait" : growthBytes;

@@ -1,66 +1,99 @@
-// Finds the atomic writes that a full store admits, because they add little more than they delete.
-// Listeners need them to claim and retry messages, and the backlog may be what fills the store.
+// Finds the writes that a full store admits, because they add little more than they delete. Listeners need
+// them to claim and retry messages, and operators to steer a queue, whose backlog may be what fills the store.
 //
-// Only the keys of queues may add anything, so no other loop of writes can grow a full store.
+// A message may grow a little only as it begins or ends a run, and the other keys that a queue may gain are
+// limited in number. So no loop of a program's own writes grows a full store.
 
 import { placeInQueueOf } from "../../queues/names.ts";
-import type { AtomicWriteRequest } from "../commands/atomic_write.ts";
+import type { KeyMutation } from "../commands/atomic_write.ts";
+import type { Command } from "../commands/command.ts";
+import type { TxnRequest } from "../commands/operation.ts";
 import type { Key } from "../records/key.ts";
 import type { KvState } from "../state.ts";
 import { VERSIONSTAMP_BYTES } from "./growth.ts";
 import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "./overhead.ts";
 
-/** The growth of a message that moves: enough to count an attempt, and for a large one its error. */
-const MOVE_GROWTH_MAX = { bytes: 128, fraction: 1 / 8 };
+/** The growth of a message in a run: enough to count an attempt, and for a large one its error. */
+const RUN_GROWTH_MAX = { bytes: 128, fraction: 1 / 8 };
 /** The number of claims that a queue can have in a full store, with and without ids each. */
 const CLAIMS_MAX = 1_000;
-/** The greatest size of the last part and the value of a lease or a signal key. */
+/** The greatest size of the last part and the value of a lease, a signal, a pause or a trigger. */
 const MARKER_BYTES_MAX = 128;
 
-/** Whether an atomic write, if it were applied now, would add little more than it deletes. */
-export function isExchange(state: KvState, { checks, mutations }: AtomicWriteRequest): boolean {
-  const { records } = state;
+/**
+ * Whether a command, if it were applied now, would add little more than it deletes. That is an atomic
+ * write of Deno KV, or a transaction on the keys of queues.
+ */
+export function isExchange(state: KvState, command: Command): boolean {
+  if (command.kind === "commit") return isQueueExchange(state, command, new Set());
+  if (command.kind !== "atomic_write") return false;
   // It will fail, as a claim does that another listener has won.
-  const isOutdated = checks.some(({ key, relation, revision }) =>
+  const isOutdated = command.checks.some(({ key, relation, revision }) =>
     relation === "=" && revision > 0 && revision <= state.revision &&
-    records.get(key)?.modRevision !== revision
+    state.records.get(key)?.modRevision !== revision
   );
-  if (isOutdated) return true;
-  const credited = new Set<Key>();
-  let [growthBytes, newMarkers, hasMoved] = [0, 0, false];
+  return isOutdated || addsLittle(state, command.mutations, new Set());
+}
+
+/** Each nested transaction must pay for itself, since the others may not run. */
+function isQueueExchange(state: KvState, txn: TxnRequest, credited: Set<Key>): boolean {
+  const mutations: KeyMutation[] = [];
+  for (const each of txn.operations) {
+    if (each.kind === "commit" && isQueueExchange(state, each, credited)) continue;
+    if ((each.kind !== "put" && each.kind !== "delete") || !placeInQueueOf(each.key)) return false;
+    if (each.kind === "delete") mutations.push(each);
+    else if (each.lease || each.ttlMs) return false;
+    else mutations.push({ kind: "set", key: each.key, value: each, expireAtMs: 0 });
+  }
+  return !txn.otherwise?.length && addsLittle(state, mutations, credited);
+}
+
+/** @param credited The keys whose stored records have already paid for something. */
+function addsLittle(
+  state: KvState,
+  mutations: readonly KeyMutation[],
+  credited: Set<Key>,
+): boolean {
+  let [growthBytes, allowanceBytes, isInQueues] = [0, 0, true];
   for (const mutation of mutations) {
     if ("operand" in mutation) return false;
     const { kind, key } = mutation;
-    const stored = kind === "delete" || kind === "set" ? records.get(key) : undefined;
+    const folder = placeInQueueOf(key)?.folder;
+    const isFirst = (kind === "delete" || kind === "set") && !credited.has(key);
+    const stored = isFirst ? state.records.get(key) : undefined;
+    let valueBytes = stored?.value.length;
+    if (isFirst) credited.add(key);
     if ("value" in mutation) {
-      const valueBytes = mutation.value.value.length;
-      if (kind === "set" && mutation.expireAtMs === 0 && isMarker(state, key, valueBytes)) {
-        if (stored === undefined && !credited.has(key)) newMarkers++;
-        credited.add(key);
-        continue;
-      }
+      valueBytes = mutation.value.value.length;
+      const expires = mutation.expireAtMs > 0;
+      if (kind === "set" && !expires && isMarker(state, key, valueBytes)) continue;
       const keyBytes = key.length + (kind === "set" ? 0 : VERSIONSTAMP_BYTES);
-      growthBytes += recordBytesOf(keyBytes, valueBytes, { expires: mutation.expireAtMs > 0 });
+      growthBytes += recordBytesOf(keyBytes, valueBytes, { expires });
+      isInQueues &&= folder !== undefined;
     }
-    if (stored === undefined || credited.has(key)) continue;
-    credited.add(key);
-    const expires = stored.lease !== 0;
-    const storedBytes = recordBytesOf(key.length, stored.value.length, { expires });
-    growthBytes -= storedBytes;
-    if (kind !== "delete" || placeInQueueOf(key) === null) continue;
-    hasMoved = true;
-    growthBytes -= MOVE_GROWTH_MAX.bytes + MOVE_GROWTH_MAX.fraction * stored.value.length;
+    if (stored !== undefined) {
+      growthBytes -= recordBytesOf(key.length, stored.value.length, {
+        expires: stored.lease !== 0,
+      });
+    }
+    if (valueBytes !== undefined && (folder === "running" || folder === "running+ids")) {
+      allowanceBytes += RUN_GROWTH_MAX.bytes + RUN_GROWTH_MAX.fraction * valueBytes;
+    }
   }
-  return growthBytes <= 0 && newMarkers <= (hasMoved ? 2 : 0);
+  return growthBytes <= (isInQueues ? allowanceBytes : 0);
 }
 
-/** Whether a key is the signal of a queue, or one of its leases. Their number is limited instead. */
+/** Whether a key is a small one of which a queue that exists has only a limited number. */
 function isMarker({ records }: KvState, key: Key, valueBytes: number): boolean {
-  const { folder, prefix = "" } = placeInQueueOf(key) ?? {};
-  if (key.length - prefix.length + valueBytes > MARKER_BYTES_MAX) return false;
-  if (folder !== "leases" && folder !== "leases+ids") return folder === "signal" && key === prefix;
-  return records.get(key) !== undefined ||
-    records.count(`${prefix}/` as Key, `${prefix}0` as Key) < CLAIMS_MAX;
+  const { folder = "", prefix = "" } = placeInQueueOf(key) ?? {};
+  const countIn = (name: string) => records.count(`${name}/` as Key, `${name}0` as Key);
+  const isLease = folder === "leases" || folder === "leases+ids";
+  const isSingle = key === prefix && ["signal", "paused", "trigger"].includes(folder);
+  if (!(isLease || isSingle) || key.length - prefix.length + valueBytes > MARKER_BYTES_MAX) {
+    return false;
+  }
+  if (records.get(key) !== undefined) return true;
+  return countIn(prefix.slice(0, prefix.lastIndexOf("/"))) > 0 && countIn(prefix) < CLAIMS_MAX;
 }
 
 function recordBytesOf(

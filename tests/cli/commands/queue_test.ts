@@ -1,6 +1,6 @@
 // `raftkv queue` at a real node, with real listeners. Each step has a database of its own.
 
-import { assert, assertEquals, assertFalse, assertMatch, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { type Client, connect } from "@raftkv/client";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import type { QueueState } from "@raftkv/core/queues";
@@ -384,17 +384,29 @@ Deno.test(
   },
 );
 
-Deno.test("on a full store, queue retry fails and keeps the message, and queue discard still works", async () => {
+Deno.test("on a full store, a queue can be paused and resumed, and its messages retried and run", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:", "quota-bytes": `${2 ** 20}` });
   await using kv = await openKv({ endpoints: [url], timeoutMs: 60_000 });
   const client = site.connect({ url });
   await failAll(kv, ["a"]);
+  await kv.enqueue("b", { messageId: "b", delay: HOUR_MS });
   await client.put("large", "v".repeat(1_030_000));
   await assertRejects(() => client.put("more", 1), Error, "quota");
   const queue = (line: string) => raftkv(["queue", ...line.split(" "), "--node", url]);
-  const { stdout, stderr } = await queue("retry default --all");
-  assertFalse(stdout);
-  assertMatch(stderr, /quota/);
-  assertEquals((await queue("discard default --all --yes")).stdout, "discarded 1 message\n");
+  const printed = [];
+  for (
+    const line of ["pause default", "retry default --all", "run default --all", "resume default"]
+  ) {
+    printed.push((await queue(line)).stdout.trim());
+  }
+  assertEquals(printed, [
+    "paused default",
+    "retried 1 message",
+    "released 1 message",
+    "resumed default",
+  ]);
+  await assertRejects(() => client.put("large", "w".repeat(1_030_000)), Error, "quota");
+  await assertRejects(() => kv.pauseQueue({ queue: "new" }), Error, "quota");
+  assertEquals((await drain(kv)).sort(), ["a", "b"]);
 });

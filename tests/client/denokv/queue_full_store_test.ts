@@ -12,16 +12,17 @@ const numbers = (length: number) => Array.from({ length }, (_, at) => at);
 
 /** Runs a test once `prepare` has written, and a last large value has taken the store far past its quota. */
 async function withFullStore(
-  prepare: (kv: DenoKv) => Promise<unknown>,
+  prepare: (kv: DenoKv, client: Client) => Promise<unknown>,
   test: (kv: DenoKv, client: Client) => Promise<void>,
 ): Promise<void> {
-  const options = { directory: ":memory:", listen: "127.0.0.1:0", timeoutMs: 60_000 };
+  const [token, timeoutMs] = ["root-token-of-a-full-store-0123456789", 60_000];
+  const options = { directory: ":memory:", listen: "127.0.0.1:0", rootToken: token, timeoutMs };
   await using store = await RaftKV.open({ ...options, quotaBytes: "1MiB", onEvent() {} });
-  await using kv = await openKv({ endpoints: [store.node.url], timeoutMs: 60_000 });
-  await prepare(kv);
+  await using kv = await openKv({ endpoints: [store.node.url], token, timeoutMs });
+  await using client = connect({ endpoints: [store.node.url], token, timeoutMs });
+  await prepare(kv, client);
   await store.put("other", "x".repeat(1_040_000));
   await assertRefused(() => kv.enqueue("more"));
-  await using client = connect({ endpoints: [store.node.url], timeoutMs: 60_000 });
   await test(kv, client);
 }
 
@@ -117,4 +118,59 @@ Deno.test(
         assertEquals(await kv.count({ prefix: [] }), 2);
       },
     ),
+);
+
+Deno.test(
+  "a message that V8 would serialize again at twice the size fails and repeats in a full store",
+  heavy,
+  () => {
+    const value = { at: new Date(0), ids: numbers(1_000), text: "€" };
+    return withFullStore(async (kv) => {
+      await kv.enqueue(value, { backoffSchedule: [1], keysIfUndelivered: [["dead"]] });
+      await kv.enqueue(value, { backoffSchedule: [1], messageId: "a", repeatMs: 1 });
+    }, async (kv) => {
+      const seen: unknown[] = [];
+      await using _ = listen(kv, (job) => Promise.reject(seen.push(job)));
+      await until("the runs", async () => seen.length > 8 && (await kv.queueStats()).failed === 1);
+      const [failed] = await Array.fromAsync(kv.failedMessages());
+      assertEquals([failed!.attempts, failed!.value, seen.at(-1)], [2, value, value]);
+    });
+  },
+);
+
+Deno.test(
+  "the replacement of a message pays for no other key or message in a full store",
+  heavy,
+  () => {
+    const replace = (kv: DenoKv, length = 9_000) =>
+      kv.atomic().enqueue("x".repeat(length), { messageId: "doc", delay: 60_000 });
+    return withFullStore((kv) => replace(kv).commit(), async (kv) => {
+      await replace(kv).commit();
+      await assertRefused(() => replace(kv, 9_001).commit());
+      await assertRefused(() => replace(kv).set(["edits", 1], 1).commit());
+      await assertRefused(() => replace(kv).enqueue(1).commit());
+    });
+  },
+);
+
+Deno.test(
+  "a listener that may not write the keysIfUndelivered of a message still drains a full store",
+  heavy,
+  () => {
+    const value = { at: new Date(0), ids: numbers(1_000) };
+    let token = "";
+    return withFullStore(async (kv, { auth }) => {
+      const queue = ["deno/default/'raftkv:queue'/"];
+      await auth.putRole("worker", { read: queue, write: queue });
+      ({ token } = await auth.createToken("worker", { roles: ["worker"] }));
+      await kv.enqueue(value, { keysIfUndelivered: [["dead"]] });
+    }, async (kv, client) => {
+      const { nodes: [node] } = await client.status();
+      await using worker = await openKv({ endpoints: [node!.url], token, timeoutMs: 60_000 });
+      const seen: unknown[] = [];
+      await using _ = listen(worker, (job) => void seen.push(job));
+      await until("the run", async () => await kv.count({ prefix: ["raftkv:queue"] }) === 1);
+      assertEquals(seen, [value]);
+    });
+  },
 );

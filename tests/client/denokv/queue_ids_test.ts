@@ -144,9 +144,10 @@ Deno.test(
       ...[0, 0.5, "1", 31 * 24 * HOUR_MS].map((ms) => () =>
         kv.enqueue(1, { messageId: "a", repeatMs: ms as number })
       ),
-      ...[{ repeatMs: 1 }, { messageID: "a" }, { message_id: "a" }, { repeat: 5 }].map(
-        (options) => () => kv.enqueue(1, options as object),
-      ),
+      ...[{ repeatMs: 1 }, { messageID: "a" }, { message_id: "a" }, { job_id: "a" }, { repeat: 5 }]
+        .map(
+          (options) => () => kv.enqueue(1, options as object),
+        ),
       () => kv.cancelMessage(undefined as never),
       () => kv.cancelMessage("a", { queu: "b" } as object),
       () => kv.pauseQueue("mail" as never),

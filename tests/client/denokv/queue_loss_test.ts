@@ -4,6 +4,7 @@ import { assert, assertEquals, assertInstanceOf, assertMatch } from "@std/assert
 import { KvConnectClient } from "@raftkv/client/kv-connect";
 import { ENCODING } from "@raftkv/core/kv-connect";
 import { ClaimLostError, type DenoKv, type KvDelivery, type KvListenOptions } from "@raftkv/denokv";
+import { sequelOf } from "../../../client/denokv/queue/attempts.ts";
 import { encodeKey } from "@raftkv/denokv/key";
 import type { EmbeddedDenoKv } from "@raftkv/embed";
 import { Connection } from "../../../client/denokv/connection.ts";
@@ -302,4 +303,18 @@ Deno.test("a message that cannot be decoded keeps its bytes when its claim ends,
   const [failed] = await Array.fromAsync(store.failedMessages());
   assertMatch(failed!.error, /^Cannot read the message/);
   assertEquals([worker.deliveries, worker.errors.length], [[], 1]);
+});
+
+Deno.test("the random delay of a lost message without retries is at most its interval", () => {
+  const result = { kind: "lost", isShared: true, random: 1 } as const;
+  const delayMsOf = (fields: object) =>
+    sequelOf({ value: 1, backoffSchedule: [], ...fields }, {
+      result,
+      error: "",
+      dueMs: 0,
+      dateMs: 0,
+    })
+      .next?.delayMs;
+  const messages = [{}, { losses: 1 }, { repeatMs: 1_000 }];
+  assertEquals(messages.map(delayMsOf), [15_000, 63_000, 1_000]);
 });

@@ -1,7 +1,7 @@
 // Whoever stores a message of a queue must be allowed to write its `keysIfUndelivered`.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import { connect, KvError, put } from "@raftkv/client";
+import { connect, KvError, put, RawValue } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
@@ -38,6 +38,7 @@ Deno.test(
       () => producer.set(["raftkv:queue", "ready", "0"], { value: key, keysIfUndelivered: [key] }),
       () => producer.set(["raftkv:queue", "ready", "0"], Object.assign([], raw)),
       () => native.put(rawKey, raw),
+      () => native.put(rawKey, new RawValue(JSON.stringify(raw).replace("keysIf", "\\u006beysIf"))),
       () => native.txn().then(put(rawKey, raw)).commit(),
     ];
     for (const write of writes) {

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch, assertNotMatch, assertObjectMatch } from "@std/assert";
+import { openKv } from "@raftkv/denokv";
 import { Cluster } from "../../support/harness/processes/cluster.ts";
 import type { ServedNode } from "../../support/harness/processes/served_node.ts";
 import { until } from "../../support/harness/until.ts";
@@ -102,7 +103,12 @@ async function countsWatches({ follower }: Scene): Promise<void> {
 }
 
 async function namesAgree({ follower }: Scene): Promise<void> {
-  const { text } = await ask(follower, "/metrics");
+  await using kv = await openKv({ endpoints: [follower.url], timeoutMs: 60_000 });
+  void kv.cron("yearly", "0 0 1 1 *", () => {});
+  const text = await until("the series of the schedule", async () => {
+    const { text } = await ask(follower, "/metrics");
+    return text.includes("raftkv_schedule_overdue_seconds{") && text;
+  });
   const all = (source: string, pattern: RegExp) =>
     [...source.matchAll(pattern)].map((found) => found[1]!);
   const namesIn = (source: string) => all(source, /\b((?:raftkv|process)_\w+)/g);

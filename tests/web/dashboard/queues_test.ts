@@ -112,7 +112,7 @@ Deno.test(
         await page.shows("#delayed", /Error: Greylisted\s+"retried"\s+Due .* · 1 attempt/);
       }
       await mail.enqueue("daily", { messageId: "digest", delay: HOUR_MS, repeatMs: 24 * HOUR_MS });
-      await page.shows("#delayed", /"daily"\s+Due .* · every 24 h · 0 attempts · id:digest/);
+      await page.shows("#delayed", /"daily"\s+Due .* · every 24 h · id:digest/);
       for (const name of ["Discard id:digest", "Discard"]) await page.click(name);
       await page.shows("#delayed", /Discarded 1 message\./);
       await page.shows("#queue-list", /mail\s+0\s+–\s+0\s+1\s+1$/);

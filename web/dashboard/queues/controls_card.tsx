@@ -8,6 +8,7 @@ import { setPaused, triggerSchedule } from "@raftkv/denokv/queues";
 import { isUnderAnyPrefix } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
+import { LabeledValue } from "../ui/fact.tsx";
 import { Time } from "../ui/time.tsx";
 import { useAction } from "../ui/use_action.tsx";
 import { QUEUE_ADAPTER } from "./use_queues.ts";
@@ -56,21 +57,18 @@ function ScheduleFacts({ schedule }: { readonly schedule: ScheduleState }): JSX.
   const { expression, timeZone, nextMs, isOverdue, lastRun } = schedule;
   return (
     <dl>
-      <dt>Expression</dt>
-      <dd>
+      <LabeledValue name="Expression">
         <code>{printable(expression)}</code> in {printable(timeZone)}
-      </dd>
-      <dt>Last run</dt>
-      <dd>
+      </LabeledValue>
+      <LabeledValue name="Last run">
         {lastRun === null ? "None" : <Time ms={lastRun.endedMs} />}
         {lastRun &&
           (lastRun.error === null ? ", succeeded" : `, failed: ${printable(lastRun.error)}`)}
-      </dd>
-      <dt>Next time</dt>
-      <dd>
+      </LabeledValue>
+      <LabeledValue name="Next time">
         {nextMs === null ? "Unknown" : <Time ms={nextMs} />}
         {isOverdue && ", overdue: a run has not ended, or no program runs the schedule"}
-      </dd>
+      </LabeledValue>
     </dl>
   );
 }

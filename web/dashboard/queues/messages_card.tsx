@@ -151,7 +151,8 @@ function MessageItem({ message, state, onChange }: {
             </>
           )}
           {repeatMs !== null && `every ${formatDuration(repeatMs)} · `}
-          {countWithNoun(attempts, "attempt")} · <a href={hrefOfKey(key)}>{id}</a>
+          {attempts > 0 && `${countWithNoun(attempts, "attempt")} · `}
+          <a href={hrefOfKey(key)}>{id}</a>
           {!isRetryable && " · no listener can read it"}
         </small>
       </div>

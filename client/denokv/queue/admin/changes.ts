@@ -68,7 +68,7 @@ const BATCH_LIMITS: BatchLimits<TxnJson> = {
 const MESSAGES_PER_PAGE_MAX = 10 * MESSAGES_PER_BATCH_MAX;
 
 /** The fields that failed attempts add to a stored message. A retry removes them. */
-const FIELDS_CLEARED_ON_RETRY = ["attempts", "losses", "error"];
+const FIELDS_CLEARED_ON_RETRY = { attempts: undefined, losses: undefined, error: undefined };
 
 /** Runs or discards messages. */
 export async function changeMessages(
@@ -121,8 +121,8 @@ function changeTxnOf(
 }
 
 function retriedValueOf(entry: KeyValueJson): Pick<KeyValueJson, "value" | "encoding"> | null {
-  const fresh = retryableObjectOf(entry)?.without(FIELDS_CLEARED_ON_RETRY);
-  if (fresh === undefined) return null;
+  const fresh = retryableObjectOf(entry)?.with(FIELDS_CLEARED_ON_RETRY);
+  if (!fresh) return null;
   return fresh.encoding === "bytes"
     ? { value: fresh.value.toBase64(), encoding: "base64" }
     : { value: JSON.parse(new TextDecoder().decode(fresh.value)) };

@@ -1,6 +1,6 @@
 // What `raftkv health` and the metrics say about queues and schedules.
 
-import { assertEquals, assertFalse, assertMatch } from "@std/assert";
+import { assertEquals, assertFalse, assertMatch, assertNotMatch } from "@std/assert";
 import { openKv } from "@raftkv/denokv";
 import { failAll } from "../../../support/client/failed_messages.ts";
 import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
@@ -86,7 +86,9 @@ Deno.test(
       assertEquals(await summary(), [1_201, "raftkv_queue_metrics_incomplete 0"]);
       await kv.enqueue(1, { queue: "z" });
       assertEquals(await summary(), [1_201, "raftkv_queue_metrics_incomplete 1"]);
-      assertMatch((await run("health")).stderr, /checked only the first 200 queues/);
+      const { stdout, stderr } = await run("health");
+      assertMatch(stderr, /only the first 200 queues/);
+      assertNotMatch(stdout, /first 200/);
     });
   },
 );
