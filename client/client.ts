@@ -265,9 +265,9 @@ export interface Client extends Kv {
 
   /**
    * Streams the whole state as a backup file. `timeoutMs` limits the wait for its start. The stream
-   * fails if the connection breaks, the file ends early, the signal is aborted or the client is
-   * closed. With `consistency: "stale"` a node needs no majority, and the file may lack
-   * acknowledged writes.
+   * fails if the connection breaks or is silent for 30 s, the file ends early, the signal is aborted
+   * or the client is closed. With `consistency: "stale"` a node needs no majority, and the file may
+   * lack acknowledged writes.
    *
    * @example
    * ```ts

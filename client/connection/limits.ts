@@ -43,6 +43,12 @@ export const DIAL_MS_MAX = 20_000;
 export const SOCKET_SILENCE_MS_MAX = DIAL_MS_MAX / 2;
 
 /**
+ * The time after which a download that receives nothing fails. The client sends nothing on its
+ * connection, so no reset tells it that the node's machine has lost its power.
+ */
+export const DOWNLOAD_SILENCE_MS_MAX = 30_000;
+
+/**
  * Whether a dial or unattended HTTP request must be aborted: it is too old, or the client has been
  * idle for too long.
  */

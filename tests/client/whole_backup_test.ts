@@ -1,8 +1,9 @@
-// A backup whose response ends normally before the end of the file, as behind some proxies.
+// A backup whose response ends normally before the end of the file, as behind some proxies, or stalls.
 
 import { assertEquals, assertRejects } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
+import { VirtualTime } from "../support/client/virtual_time.ts";
 
 /** Downloads `file` from a node that sends it in pieces of a given size. */
 async function download(file: Uint8Array, pieceBytes: number): Promise<Uint8Array> {
@@ -34,5 +35,33 @@ Deno.test("the stream of a backup fails if the response ends at any earlier byte
   for (let sizeBytes = 0; sizeBytes < file.length; sizeBytes++) {
     const cut = file.subarray(0, sizeBytes);
     await assertRejects(() => download(cut, 50), KvError, `ends early, after ${sizeBytes} bytes`);
+  }
+});
+
+Deno.test("a download fails once its node is silent for 30 s, however slow the node or its reader was before", async () => {
+  const time = new VirtualTime();
+  for (const [download, type] of [["backup", "octet-stream"], ["auditLog", "x-ndjson"]] as const) {
+    const headers = { "content-type": `application/${type}` };
+    let sentPieces = 0;
+    let isCancelled = false;
+    const body = new ReadableStream({
+      pull: (controller) =>
+        new Promise<void>((resolve) => {
+          if (++sentPieces > 3) return;
+          time.after(29_000, () => resolve(controller.enqueue(new Uint8Array(1))));
+        }),
+      cancel: () => void (isCancelled = true),
+    }, { highWaterMark: 0 });
+    const fetch = () => Promise.resolve(new Response(body, { headers }));
+    const endpoints = ["http://localhost"];
+    await using kv = connect({ endpoints, fetch, discover: false, timers: time });
+    const reader = (await time.run(kv[download]())).getReader();
+    for (let piece = 0; piece < 3; piece += 1) {
+      await time.pass(60_000);
+      assertEquals((await time.run(reader.read())).value, new Uint8Array(1));
+    }
+    const error = await assertRejects(() => time.run(reader.read()), KvError, "nothing for 30000");
+    assertEquals([error.code, error.retryable, isCancelled], ["timeout", true, true]);
+    assertEquals(time.pending, 0);
   }
 });

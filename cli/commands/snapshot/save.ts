@@ -76,9 +76,6 @@ function savedBackupReport(
 
 const NO_MAJORITY_ERROR_CODES: readonly KvErrorCode[] = ["no_leader", "timeout"];
 
-/** A node that sends nothing for this long during a backup has failed. */
-const IDLE_MS_MAX = 30_000;
-
 /** The destination of `snapshot save`: a file, or a stream such as standard output. */
 interface BackupTarget {
   readonly kind: "new_file" | "old_file" | "stream";
@@ -155,7 +152,7 @@ async function writeBackupWithProgress(
   using stop = listenForStop(context);
   const stoppable = body.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), stop);
   async function* counted(): Chunks {
-    for await (const chunk of withIdleTimeout(stoppable)) {
+    for await (const chunk of receivedChunks(stoppable)) {
       yield chunk;
       bytes += chunk.length;
       const elapsedMs = performance.now() - startedMs;
@@ -185,28 +182,18 @@ function saveFailureOf(error: unknown, { name }: BackupTarget): unknown {
     : error;
 }
 
-async function* withIdleTimeout(body: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const reader = body.getReader();
+async function* receivedChunks(body: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
-    for (;;) {
-      const { promise: silence, reject } = Promise.withResolvers<never>();
-      const timer = setTimeout(
-        () => reject(newCommandFailure("The node stopped sending before the end", "timeout")),
-        IDLE_MS_MAX,
-      );
-      const { done, value } = await Promise.race([reader.read(), silence])
-        .finally(() => clearTimeout(timer));
-      if (done) return;
-      yield value;
-    }
+    yield* body;
   } catch (error) {
-    if (error instanceof CommandFailure) throw error;
+    if (!(error instanceof KvError)) {
+      const message = `The connection broke before the end: ${reasonOf(error)}`;
+      throw newCommandFailure(message, "connection_broken");
+    }
+    if (error.code === "timeout") {
+      throw newCommandFailure("The node stopped sending before the end", "timeout");
+    }
     // The client has found that the file ends early. The check of the file reports that as damage.
-    if (error instanceof KvError) return;
-    const reason = reasonOf(error);
-    throw newCommandFailure(`The connection broke before the end: ${reason}`, "connection_broken");
-  } finally {
-    await reader.cancel().catch(() => {});
   }
 }
 

@@ -88,14 +88,7 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
 export async function downloadAndCheckBackup(job: ProcedureRun): Promise<Backup> {
   const { operator, site } = job;
   const least = operator.acknowledgedRevision();
-  const bytes = await job.retry("a backup", () =>
-    operator.command(async (kv) => {
-      const stream = await kv.backup();
-      const broken = noResponseFailure("The download broke off");
-      const late = site.world.sleep(BACKUP_DOWNLOAD_MS_MAX).then(() => broken);
-      return await Promise.race([new Response(stream).bytes().catch(() => broken), late]);
-    }));
-  const backup = await inspectBackup(bytes);
+  const backup = await inspectBackup(await downloadBackup(job, "linearizable"));
   if (backup.revision < least) {
     site.world.fail(
       "backup",
@@ -114,8 +107,18 @@ export async function inspectBackup(bytes: Uint8Array): Promise<Backup> {
   return { bytes, revision: header.revision, isStale: header.isStale === true };
 }
 
-/** The time after which the operator gives up an unfinished download. */
-const BACKUP_DOWNLOAD_MS_MAX = 5_000;
+/** Repeats `raftkv snapshot save` until it has a whole file. */
+export function downloadBackup(
+  job: ProcedureRun,
+  consistency: "linearizable" | "stale",
+): Promise<Uint8Array> {
+  job.waitsFor = `a ${consistency} backup`;
+  return job.retry(job.waitsFor, () =>
+    job.operator.command(async (kv) => {
+      const file = new Response(await kv.backup({ consistency }));
+      return await file.bytes().catch((error) => noResponseFailure(`Download failed: ${error}`));
+    }));
+}
 
 const FILLER_PREFIX = "ballast/";
 const FILLER_VALUE = "x".repeat(100_000);

@@ -25,7 +25,7 @@ import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import { RequiredRevisionTracker } from "../site/past_state.ts";
 import { Store } from "../site/store.ts";
 import type { Drive } from "../world/drive.ts";
-import { inspectBackup } from "./maintenance.ts";
+import { downloadBackup, inspectBackup } from "./maintenance.ts";
 import { type ProcedureRun, resultOrFailure } from "./operator.ts";
 import {
   killAndWipeNode,
@@ -94,17 +94,11 @@ export async function forceNewClusterOnDrive(
  * revision and stale flag. That member was up to date before the others lost their data.
  */
 async function downloadAndCheckStaleBackup(job: ProcedureRun, survivor: Machine): Promise<void> {
-  const { site: { world, store }, operator } = job;
+  const { world, store } = job.site;
   const { run } = survivor;
   const agreed = run!.status!.revision;
   await job.pause(10, 3_000);
-  const bytes = await job.retry(
-    "a stale backup",
-    () =>
-      operator.command(async (kv) =>
-        await new Response(await kv.backup({ consistency: "stale" })).bytes()
-      ),
-  );
+  const bytes = await downloadBackup(job, "stale");
   const { revision, isStale } = await inspectBackup(bytes);
   const least = survivor.run === run ? agreed : survivor.past.revision;
   if (!isStale || revision < least || revision > store.revision) {
