@@ -139,6 +139,7 @@ export {
   type ListOptions,
   type ListPage,
   type ListPageOptions,
+  type LockOptions,
   type MemberJson,
   type MembersAnswer,
   type MembersBody,

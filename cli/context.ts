@@ -134,6 +134,8 @@ export interface CliContext {
    * @param needs `measuresDisk`: whether it asks for the free space of its disk.
    */
   giveUpPermissions?(needs?: { readonly measuresDisk?: boolean }): void;
+  /** Returns the host, if the program may know it, and the id of this process. */
+  describeProcess(): string;
   /** Starts this program in a new process, as a node. */
   readonly spawnNode: SpawnNode;
   /** The release of Deno that runs the program; it is not checked if not given. */

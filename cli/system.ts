@@ -35,6 +35,10 @@ export function systemContext(script: string): SystemContext {
     stderr: createOutputSink(Deno.stderr, { isJournal: isSystemdJournalStream(2) }),
     env: readEnvIfPermitted,
     envNames: variableNamesToCheck,
+    describeProcess() {
+      const { state } = Deno.permissions.querySync({ name: "sys", kind: "hostname" });
+      return `process ${Deno.pid}${state === "granted" ? ` on ${Deno.hostname()}` : ""}`;
+    },
     openFile: async (path) => {
       const file = await Deno.open(path);
       return { stream: file.readable, sizeBytes: (await file.stat()).size };

@@ -24,7 +24,7 @@ import { type Call, callOf } from "./wire/operation.ts";
 import { requireWholeBackup } from "./wire/whole_backup.ts";
 import type { Requester } from "./request/requester.ts";
 import type { Elected, Kv } from "./kv.ts";
-import type { Claim, ClaimOptions } from "./lease/claim.ts";
+import type { Claim, LockOptions } from "./lease/claim.ts";
 import type { RegisterOptions, Registration } from "./lease/registration.ts";
 import type { Storable } from "./txn/value.ts";
 import type { Mirror, MirrorOptions } from "./watch/mirror.ts";
@@ -58,7 +58,7 @@ export interface Client extends Kv {
    * if (lock === null) console.log("Another process writes the report");
    * ```
    */
-  tryLock(name: string, options?: ClaimOptions): Promise<Claim | null>;
+  tryLock(name: string, options?: LockOptions): Promise<Claim | null>;
 
   /**
    * Waits for a lock like {@linkcode Kv.lock}, runs `work`, and releases the lock. If the client
@@ -76,7 +76,7 @@ export interface Client extends Kv {
   withLock<T>(
     name: string,
     work: (lock: Claim) => T | Promise<T>,
-    options?: ClaimOptions,
+    options?: LockOptions,
   ): Promise<T>;
 
   /**

@@ -8,7 +8,7 @@ import type {
   PutAnswer,
   ResponseOf,
 } from "@raftkv/core/api";
-import type { Claim, ClaimOptions } from "./lease/claim.ts";
+import type { Claim, LockOptions } from "./lease/claim.ts";
 import type { Collection, CollectionOptions } from "./collection/collection.ts";
 import type { Lease } from "./lease/lease.ts";
 import type {
@@ -297,7 +297,7 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
    * await using lock = await kv.lock("nightly-report", { timeoutMs: 30_000 });
    * ```
    */
-  lock(name: string, options?: ClaimOptions): Promise<Claim>;
+  lock(name: string, options?: LockOptions): Promise<Claim>;
 
   /**
    * Waits to be elected, even through outages, and leads until it resigns (`release`), is disposed

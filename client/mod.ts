@@ -13,7 +13,7 @@
  * @module
  */
 
-export type { Claim, ClaimOptions } from "./lease/claim.ts";
+export type { Claim, ClaimOptions, LockOptions } from "./lease/claim.ts";
 export { ClaimLostError } from "./lease/claim_lost_error.ts";
 export type { Client, ConnectedClient, Namespace, OptionsOf } from "./client.ts";
 export {

@@ -54,7 +54,8 @@ function lock(
   ...program: string[]
 ): Promise<number> {
   return runWhileHolding(invocation, {
-    claim: (client, options) => client.lock(name, options),
+    claim: (client, options) =>
+      client.lock(name, { ...options, holder: invocation.context.describeProcess() }),
     program,
     what: `lock ${printable(name)}`,
     held: `lock ${printable(name)} is held`,

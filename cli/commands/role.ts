@@ -1,14 +1,20 @@
 // `raftkv role`: says what tokens may do.
 
 import { prefixesOfNamespace } from "@raftkv/client/namespace";
-import { type Right, RIGHTS, type RoleJson } from "@raftkv/core/api";
+import { type Right, RIGHTS, type RoleJson, withRole } from "@raftkv/core/api";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { reasonOf, UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
+import { confirmIfLockout } from "./role/lockout.ts";
 import { lostPermissionWarnings, missingSlashWarnings } from "./role/notes.ts";
 import { textTable } from "../terminal/table.ts";
+
+const YES_FLAG = {
+  name: "yes",
+  summary: "go ahead even if nobody can manage tokens afterwards",
+} as const;
 
 /** Creates, deletes and lists roles. */
 export const roleCommand: Command = {
@@ -37,6 +43,7 @@ export const roleCommand: Command = {
           summary: "allow reading and writing everything in this namespace",
         },
         { name: "right", value: "RIGHT", summary: `one of ${RIGHTS.join(", ")}` },
+        YES_FLAG,
       ],
       details: [
         "Each flag may be repeated. The prefix '*' matches all keys.",
@@ -59,6 +66,7 @@ export const roleCommand: Command = {
       summary: "Delete a role",
       usage: "NAME",
       arity: [1, 1],
+      flags: [YES_FLAG],
       run: del,
     }),
     defineCommand({
@@ -71,7 +79,7 @@ export const roleCommand: Command = {
 };
 
 async function put(
-  invocation: Invocation<never, "read" | "write" | "readwrite" | "namespace" | "right">,
+  invocation: Invocation<"yes", "read" | "write" | "readwrite" | "namespace" | "right">,
   name: string,
 ): Promise<ExitCode> {
   const { flags, output } = invocation;
@@ -86,6 +94,7 @@ async function put(
   };
   await using client = openCommandClient(invocation);
   const old = (await client.auth.roles()).find((each) => each.name === name);
+  await confirmIfLockout(invocation, client, { change: (before) => withRole(before, name, role) });
   await client.auth.putRole(name, role);
   const warnings = [
     ...old === undefined ? [] : lostPermissionWarnings(old, role),
@@ -97,8 +106,9 @@ async function put(
   return EXIT.ok;
 }
 
-async function del(invocation: Invocation, name: string): Promise<ExitCode> {
+async function del(invocation: Invocation<"yes">, name: string): Promise<ExitCode> {
   await using client = openCommandClient(invocation);
+  await confirmIfLockout(invocation, client, { change: (before) => withRole(before, name) });
   await client.auth.deleteRole(name);
   await invocation.output.result({ json: { name }, text: `deleted ${name}` });
   return EXIT.ok;

@@ -1,12 +1,12 @@
 // `raftkv token`: creates, binds, revokes and lists tokens.
 
-import type { Client, TokenOptions } from "@raftkv/client";
-import { causesLockout, LOCKOUT_WARNING } from "@raftkv/core/api";
+import type { TokenOptions } from "@raftkv/client";
+import { withoutToken } from "@raftkv/core/api";
+import { confirmIfLockout } from "./role/lockout.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
-import { canPrompt, confirm } from "../terminal/confirm.ts";
 import { printable } from "../terminal/printable.ts";
 import { showTokenOrRevoke } from "../terminal/show_token.ts";
 import { textTable } from "../terminal/table.ts";
@@ -72,7 +72,7 @@ export const tokenCommand: Command = {
       arity: [1, 1],
       flags: [{ name: "yes", summary: "do not ask for confirmation" }],
       details: [
-        "Asks for confirmation before it revokes the last token that can manage tokens.",
+        "Asks for confirmation before it revokes the last token that can manage tokens tomorrow.",
       ],
       run: revoke,
     }),
@@ -122,25 +122,13 @@ async function bind(
 
 async function revoke(invocation: Invocation<"yes">, name: string): Promise<ExitCode> {
   await using client = openCommandClient(invocation);
-  if (!invocation.flags.has("yes") && await isLastManagingToken(client, name)) {
-    const explanation = `${name} is the last token that can manage tokens. ${LOCKOUT_WARNING}`;
-    if (!canPrompt(invocation)) throw new UsageError(`${explanation} Add --yes to continue`);
-    await confirm(invocation, { explanation, refusal: "Nothing was revoked" });
-  }
+  await confirmIfLockout(invocation, client, {
+    change: (before) => withoutToken(before, name),
+    refusal: "Nothing was revoked",
+  });
   await client.auth.revokeToken(name);
   await invocation.output.result({ json: { name }, text: `revoked ${name}` });
   return EXIT.ok;
-}
-
-/** Rejects if it cannot read the tokens and roles, so that no token is revoked unchecked. */
-async function isLastManagingToken(client: Client, name: string): Promise<boolean> {
-  const [auth, tokens, roles] = await Promise.all([
-    client.auth.status(),
-    client.auth.tokens(),
-    client.auth.roles(),
-  ]);
-  const after = { tokens: tokens.filter((token) => token.name !== name), roles };
-  return causesLockout({ before: { tokens, roles }, after }, { auth, nowMs: Date.now() });
 }
 
 async function list(invocation: Invocation): Promise<ExitCode> {

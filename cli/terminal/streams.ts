@@ -90,6 +90,7 @@ function withSinks(context: CliContext, sinks: FailureTolerantStreams["strict"])
     },
     env: (name) => context.env(name),
     envNames: () => context.envNames?.() ?? [],
+    describeProcess: () => context.describeProcess(),
     openFile: (path) => context.openFile(path),
     onStop: (...given) => context.onStop(...given),
     onQuit: (...given) => context.onQuit?.(...given),

@@ -24,7 +24,18 @@ export interface ClaimOptions {
   readonly timeoutMs?: number;
 }
 
-export const LOCK_OPTIONS: OptionNames<ClaimOptions> = { ttl: true, signal: true, timeoutMs: true };
+/** Options of a lock. */
+export interface LockOptions extends ClaimOptions {
+  /** Tells operators who holds the lock or waits for it, such as a host and process. */
+  readonly holder?: string;
+}
+
+export const LOCK_OPTIONS: OptionNames<LockOptions> = {
+  holder: true,
+  ttl: true,
+  signal: true,
+  timeoutMs: true,
+};
 
 const RELEASE_OPTIONS: OptionNames<Parameters<Claim["release"]>[0]> = {
   confirm: true,

@@ -4,7 +4,7 @@ import type { Client } from "../client.ts";
 import { checkKey } from "../kv_error.ts";
 import type { Value } from "../txn/value.ts";
 import { type WatcherContext, watchWithReconnects } from "../watch/watcher.ts";
-import { Claim, LOCK_OPTIONS } from "./claim.ts";
+import { Claim, LOCK_OPTIONS, type LockOptions } from "./claim.ts";
 import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "./claim_keys.ts";
 import type { ClaimStore } from "./claim_store.ts";
 import { claim, earliestCreatedEntry, tryClaim } from "./mutex.ts";
@@ -41,21 +41,18 @@ export function claimMethods({ claims, watching }: ClaimContext, namePrefix: str
   };
   return {
     async lock(name, options = {}) {
-      checkOptionNames(options, LOCK_OPTIONS);
-      const request = { what: `lock ${name}`, value: null, options };
+      const request = lockRequestOf(name, options);
       return new Claim(await claim(claims, queueOf(LOCKS_PREFIX, name), request));
     },
 
     async tryLock(name, options = {}) {
-      checkOptionNames(options, LOCK_OPTIONS);
-      const request = { what: `lock ${name}`, value: null, options };
+      const request = lockRequestOf(name, options);
       const hold = await tryClaim(claims, queueOf(LOCKS_PREFIX, name), request);
       return hold === null ? null : new Claim(hold);
     },
 
     async withLock(name, work, options = {}) {
-      checkOptionNames(options, LOCK_OPTIONS);
-      const request = { what: `lock ${name}`, value: null, options, isBusy: true };
+      const request = { ...lockRequestOf(name, options), isBusy: true };
       const hold = await claim(claims, queueOf(LOCKS_PREFIX, name), request);
       return await hold.releaseAfter(() => work(new Claim(hold)));
     },
@@ -81,4 +78,10 @@ export function claimMethods({ claims, watching }: ClaimContext, namePrefix: str
       return leaderChangesOf(watchWithReconnects({ ...watching, marksRevisions: true }, queue));
     },
   };
+}
+
+function lockRequestOf(name: string, options: LockOptions): Parameters<typeof claim>[2] {
+  checkOptionNames(options, LOCK_OPTIONS);
+  const { holder: value = null, ...limits } = options;
+  return { what: `lock ${name}`, value, options: limits };
 }

@@ -109,5 +109,11 @@ export {
   type OtherBackupsJson,
 } from "./backups.ts";
 export { ADD_SECRET_STEPS } from "./secret_advice.ts";
-export { causesLockout, LOCKOUT_WARNING, type TokensAndRoles } from "./lockout.ts";
+export {
+  causesLockout,
+  LOCKOUT_WARNING,
+  type TokensAndRoles,
+  withoutToken,
+  withRole,
+} from "./lockout.ts";
 export type { DirectRequest, DirectResponse, SendDirect } from "./direct_calls.ts";

@@ -94,7 +94,7 @@ export class NodeAdmin<Result> implements AdminService {
       target,
       answer: { requestId, deadlineMs },
     }));
-    if (reply.kind === "transfer_refused") throw transferFailureOf(reply.reason);
+    if (reply.kind === "transfer_refused") throw transferFailureOf(reply.reason, target);
     invariant(
       reply.kind === "leadership_transferred",
       "a leadership transfer has the matching reply",

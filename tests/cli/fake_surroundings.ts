@@ -82,6 +82,7 @@ export class FakeSurroundings implements CliContext {
   readonly stdin: ReadableStream<Uint8Array>;
   readonly isInteractive: boolean;
   readonly spawnNode: CliContext["spawnNode"];
+  readonly describeProcess = () => "process 7 on test";
   readonly runProgram: CliContext["runProgram"];
   /** Whether it was told to give up what a node never needs. */
   hasGivenUp = false;

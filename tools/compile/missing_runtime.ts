@@ -16,7 +16,7 @@ export const PERMISSIONS: readonly string[] = [
   "--allow-read",
   "--allow-write",
   "--allow-run",
-  "--allow-sys=statfs,systemMemoryInfo",
+  "--allow-sys=statfs,systemMemoryInfo,hostname",
   "--allow-env=RAFTKV_*,NO_*,WS_*,HTTP*,http*,ALL_PROXY,all_proxy,no_proxy,JOURNAL_STREAM,DENO_KV_*,DENO_V8_FLAGS",
 ];
 

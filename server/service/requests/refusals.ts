@@ -10,7 +10,10 @@ export function membershipFailureOf(reason: MembershipRefusal): ApiError {
 }
 
 /** Returns the API error for a leadership transfer that was refused or failed. */
-export function transferFailureOf(reason: TransferRefusal): ApiError {
+export function transferFailureOf(reason: TransferRefusal, target: string | null): ApiError {
+  if (reason === "not_taken_over" && target !== null) {
+    return new ApiError(reason, `${target} did not take over in time: it may be slow or frozen.`);
+  }
   switch (reason) {
     case "unknown_member":
       return new ApiError("member_not_found");

@@ -108,6 +108,7 @@ Deno.test("lock runs a program while holding the lock, and exits with the progra
         const { RAFTKV_FENCING_TOKEN: token, RAFTKV_KEY: key = "" } = variables;
         assertEquals(variables["RAFTKV_TOKEN"], token);
         assertEquals(`${(await kv.get(key))?.createRevision}`, token);
+        assertEquals((await kv.get(key))?.value, "process 7 on test");
         assertEquals((await command("lock nightly --wait 50ms -- never")).code, 1);
         return 7;
       },

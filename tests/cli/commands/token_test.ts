@@ -60,11 +60,40 @@ Deno.test("token revoke changes nothing if it cannot check for a lockout", async
   assertEquals([...methods], ["GET"]);
 });
 
-Deno.test("a root token that has expired does not prevent a lockout", () => {
+Deno.test("only a manager that can still sign in tomorrow prevents a lockout", () => {
   const roles = [{ name: "root", read: [], write: [], rights: ["tokens" as const] }];
   const ada: TokenJson = { name: "ada", roles: ["root"], expires: null };
-  const bob: TokenJson = { name: "bob", roles: ["root"], expires: new Date(1_000).toISOString() };
-  const change = { before: { roles, tokens: [ada, bob] }, after: { roles, tokens: [bob] } };
-  const auth = { enabled: true, audit: false, token: ada };
-  assertEquals([999, 1_000].map((nowMs) => causesLockout(change, { auth, nowMs })), [false, true]);
+  const locksOut = (fields: Partial<TokenJson>, caller: TokenJson = ada) => {
+    const bob = { ...ada, name: "bob", ...fields };
+    const change = { before: { roles, tokens: [ada, bob] }, after: { roles, tokens: [bob] } };
+    return causesLockout(change, {
+      auth: { enabled: true, audit: false, token: caller },
+      nowMs: 0,
+    });
+  };
+  const until = (timeMs: number) => ({ expires: new Date(timeMs).toISOString() });
+  assertEquals([86_400_001, 86_400_000].map((timeMs) => locksOut(until(timeMs))), [false, true]);
+  const certificate = { commonName: "bob.test" };
+  assertEquals([locksOut(certificate), locksOut(certificate, { ...ada, commonName: "ada.test" })], [
+    true,
+    false,
+  ]);
+});
+
+Deno.test("role put and role del ask before they take the right from the last manager", async () => {
+  await using site = new InProcessCluster();
+  const node = await site.start(site.closed);
+  const { auth } = site.connect(node, { token: site.root });
+  await auth.putRole("admin", { rights: ["tokens"] });
+  const { token } = await auth.createToken("ada", { roles: ["admin"] });
+  const env = { RAFTKV_ENDPOINTS: node.url, RAFTKV_TOKEN: token };
+  const lines = [
+    "put admin --read a/",
+    "del admin",
+    "put admin --right tokens --read a/",
+    "del admin --yes",
+  ];
+  const codes = [];
+  for (const line of lines) codes.push((await raftkv(["role", ...line.split(" ")], { env })).code);
+  assertEquals(codes, [2, 2, 0, 0]);
 });

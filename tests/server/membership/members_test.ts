@@ -1,6 +1,7 @@
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { ApiError, type FailureCode } from "@raftkv/core/api";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";
+import { transferFailureOf } from "../../../server/service/requests/refusals.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 import { heavy } from "../../support/heavy.ts";
 
@@ -197,4 +198,9 @@ Deno.test("a leadership transfer that another member wins returns 503 not_taken_
     "n2 won the election in term 8, and leads.",
     "unknown",
   ]);
+});
+
+Deno.test("a transfer that its target does not take over names that member, not all voters", () => {
+  assertMatch(transferFailureOf("not_taken_over", "n3").message, /^n3 did not take over/);
+  assertNotMatch(transferFailureOf("not_taken_over", null).message, /null/);
 });
