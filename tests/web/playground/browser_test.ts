@@ -80,8 +80,8 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
 
   "a disk that is low on space is named so": async (page) => {
     await page.click("n2");
-    await page.click("Disk: low on space");
-    await page.shows("#events", /n2 is low on space: the node still stores entries/);
+    await page.click("Disk: low");
+    await page.shows("#events", /n2 is low on space: .* refuses writes if it must lead/);
     await page.shows("#cluster", /low on space/);
   },
 
@@ -153,6 +153,37 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     const nodes = [{ id: "n-0123456789abcdef", role: "leader", voter: true, up: true }];
     await follow(page, `#from=${JSON.stringify({ nodes })}`);
     assertEquals((await page.shows("#logs", /\S+cdef/))[0], "…9abcdef");
+  },
+
+  "the stop of a single node shows no write, since none was tried": async (page) => {
+    const nodes = [{ id: "n1", role: "leader", voter: true, up: true }];
+    await follow(page, `#stop=n1&from=${JSON.stringify({ nodes })}`);
+    await page.click("Start");
+    await page.shows("#step", /No node is left to take a write/);
+    await page.shows("#logs", /n1\s+down/);
+    assertNotMatch(await page.textOf("#step"), /acknowledged/);
+  },
+
+  "the address follows a run, and Space pauses it after a click on Speed": async (page) => {
+    await follow(page, "#nodes=5");
+    await page.click("Play");
+    await page.waitFor(`/at=\\d+/.test(location.hash)`);
+    await page.waitFor(`location.hash !== ${JSON.stringify(await page.evaluate("location.hash"))}`);
+    await page.click("Speed");
+    for (const key of ["Escape", "Space"]) await page.press(key);
+    await page.waitFor(`document.querySelector("[aria-label=Play]")`);
+  },
+
+  "at 1280 by 800 pixels, all controls of a node among five are in the window": async (page) => {
+    await page.emulate({ width: 1280, height: 800 });
+    await page.click("n2");
+    await page.waitFor(`document.querySelectorAll("#inspector .choice").length > 5`);
+    const hidden = `[...document.querySelectorAll("#inspector .choice button")].filter((button) => {
+      const { left, bottom } = button.getBoundingClientRect();
+      return document.elementFromPoint(left + 8, bottom - 4) !== button || button.scrollWidth > button.clientWidth;
+    }).map((button) => button.ariaLabel)`;
+    assertEquals(await page.evaluate(hidden), []);
+    await page.emulate({ width: 1440 });
   },
 
   "HTML in an invalid link is displayed as text": async (page) => {

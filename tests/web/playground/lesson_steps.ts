@@ -222,6 +222,20 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     assert(await page.evaluate(`document.activeElement.matches(".question")`));
   },
 
+  "on a short phone, each step of the split brain shows the diagram beside its text": async (
+    page,
+  ) => {
+    await page.emulate({ width: 360, height: 640, isMotionReduced: true });
+    await page.goto(
+      `${(await page.evaluate<string>("location.href")).split("#")[0]}#lesson=split-brain`,
+    );
+    for (const [at, step] of LESSONS.get("split-brain")!.steps.entries()) {
+      await play(page, step, at);
+      assertLessOrEqual(0, (await boxOf(page, "#ring")).top, `step ${at}`);
+    }
+    await page.evaluate(`location.hash = "nodes=3"`);
+  },
+
   "on a phone, each step shows its buttons, its text and the logs, and labels can be read": async (
     page,
   ) => {

@@ -151,7 +151,7 @@ function parseChoice<Word extends string>(
 const DISK_STATE_PHRASES = {
   ok: "works again",
   hung: "is hung",
-  full: "is low on space: the node still stores entries, but avoids leading",
+  full: "is low on space: it avoids leading, and refuses writes if it must lead",
 };
 
 function setDiskFault({ recorder }: World, node: Node, state: DiskFault | "ok"): void {

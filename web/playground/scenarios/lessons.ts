@@ -100,7 +100,8 @@ const ELECTION_LESSON: Lesson = {
     script: ["timeout n1", untilNodeHasRole("n1", "candidate")],
   }, {
     question: {
-      text: "Suppose that n3 fails before it votes. Can n1 still win?",
+      text:
+        "A pre-vote is not yet a vote. Suppose that n3 fails before it votes. Can n1 still win?",
       choices: ["Yes", "No"],
       answer: "Yes",
     },
@@ -324,7 +325,7 @@ const MEMBERSHIP_LESSON: Lesson = {
   shows: DIAGRAM_AND_LOG_PARTS,
   steps: [{
     text:
-      "n4 joins as a learner. It receives the log and has no vote, so its empty disk delays no write.",
+      "A conf entry adds n4 as a learner. It receives the log and has no vote, so its empty disk delays no write.",
     rule: "M-5",
     script: ["add n1", untilNodeHasRole("n4", "learner")],
   }, {
@@ -334,7 +335,7 @@ const MEMBERSHIP_LESSON: Lesson = {
       answer: "Both",
     },
     text:
-      "The joint entry needs a majority of the old voters and a majority of the new. Once it is committed, a second entry leaves the new voters in charge.",
+      "One more conf records that n1 has reached n4. The joint entry after it needs a majority of the old voters and a majority of the new. Once it is committed, the last conf leaves the new voters in charge.",
     rule: "M-3",
     script: [
       untilNodeMatches("n1", ({ votersOutgoing }) => votersOutgoing.length === 3),
@@ -342,7 +343,7 @@ const MEMBERSHIP_LESSON: Lesson = {
     ],
   }, {
     text:
-      "Even the leader can be removed. It commits its own removal, then asks the most up-to-date voter to take over.",
+      "Even the leader can be removed. It commits its own removal, then asks the most up-to-date voter to take over, which opens its term with a no-op.",
     rule: "M-8",
     script: ["remove n1 n1", untilNodeHasRole("n1", "outside"), untilRunningMembersApplied],
   }],

@@ -51,7 +51,8 @@ export function nodeStopScenario(json: string, stop: string | null): Scenario {
       prelude: scriptToRecreateCluster(nodes, leader),
     },
     steps: stop === null ? [] : [{
-      text: `${stop} stops without warning. Then a client tries to write.`,
+      text: `${stop} stops without warning. ` +
+        (survivor ? "Then a client tries to write." : "No node is left to take a write."),
       rule: "C-1",
       script: [`kill ${stop}`, ...write],
     }],

@@ -20,7 +20,7 @@ const TOPICS = {
   Timeline:
     "Drag through it. A triangle is an action, a circle a response to a client, a diamond a broken rule. Act in the past to start another future.",
   Keyboard:
-    "Space plays and pauses. Left and Right move by one event, and with Shift to the next notable one. In a lesson without the timeline, they move by one step.",
+    "Space plays and pauses. Left and Right move by one event, and with Shift to the next notable one. In a lesson without the timeline, they move by one step, and Space presses the button that continues.",
   Digest:
     "A hash of all events so far. A link replays the same run in any browser, and the digest confirms it.",
 };

@@ -75,25 +75,29 @@ export function useArrowKeyCallback(
 
 /** Whether a key press is a browser shortcut, or goes to an element that handles keys itself. */
 function shouldLeaveKeyToBrowser({ altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
-  const handlers = isKeyboardFocus() ? "dialog, select, .scrolls" : "dialog, select";
+  const handlers = isKeyboardFocus() ? "dialog, select, .scrolls" : "dialog";
   return altKey || ctrlKey || metaKey || (target as Element).closest(handlers) !== null;
 }
 
-/** Updates the URL in the address bar after each user action or pause, so that it replays the run. */
+/** Updates the URL in the address bar after each user action and while the run plays, so that it replays the run. */
 export function useReplayUrlSync(session: PlaygroundSession): void {
   const { isPlaying, index, recording } = session.player;
   useLayoutEffect(() => {
-    const { hash } = location;
+    let { hash } = location;
     const sync = () => {
-      if (location.hash === hash) history.replaceState(null, "", linkTo(session));
+      if (location.hash !== hash) return;
+      history.replaceState(null, "", linkTo(session));
+      ({ hash } = location);
     };
     // Browsers limit the rate of changes to the history.
     const timer = index > 0 || hash.includes("at=") ? setTimeout(sync, 200) : undefined;
+    const interval = isPlaying ? setInterval(sync, 400) : undefined;
     // A link to the outdated URL, such as the start of this lesson, would otherwise do nothing.
     const syncBeforeLink = ({ target }: Event) => (target as Element).closest("a") && sync();
     addEventListener("click", syncBeforeLink, true);
     return () => {
       clearTimeout(timer);
+      clearInterval(interval);
       removeEventListener("click", syncBeforeLink, true);
     };
   }, [recording, isPlaying || index]);

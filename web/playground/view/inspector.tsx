@@ -94,7 +94,7 @@ function NodeActions(
             label="Disk"
             action={`disk ${id}`}
             choices={["ok", "hung", "full"]}
-            names={{ full: "low on space" }}
+            names={{ full: "low" }}
             value={disk === "hung" || disk === "full" ? disk : "ok"}
           />
         )}

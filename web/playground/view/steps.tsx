@@ -58,7 +58,8 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
     else if (question) find(".question button")!.focus();
     else find(FORWARD_SELECTOR)?.click();
   });
-  const request = player.frame.requests.at(-1);
+  // The requests of the first frame are those of the hidden set-up.
+  const request = player.frame.requests.slice(player.recording.frames[0]!.requests.length).at(-1);
   return (
     <div class="steps" ref={root} onClickCapture={() => hasInteracted.current = true}>
       <div id="step" tabIndex={-1} aria-live="polite">
