@@ -31,7 +31,15 @@ export function App(): JSX.Element {
     signIn(next);
     setSignIns(signIns + 1);
   };
+  useLayoutEffect(() => addEventListener("click", dropSecondClick, true), []);
   return <Dashboard key={signIns} onSignIn={onSignIn} />;
+}
+
+/** Makes a double click press one button, although its first click has put another under the pointer. */
+function dropSecondClick(event: MouseEvent): void {
+  if (event.detail < 2 || !(event.target as Element).closest("button")) return;
+  event.preventDefault();
+  event.stopPropagation();
 }
 
 function Dashboard({ onSignIn }: { readonly onSignIn: (token: string) => void }): JSX.Element {
@@ -41,8 +49,7 @@ function Dashboard({ onSignIn }: { readonly onSignIn: (token: string) => void })
   const { route, refreshCount, showAfresh } = useRoute(advance);
   const [strayFailure, onStrayFailure] = useState("");
   const [lastCommit, setLastCommit] = useState<LastCommit | null>(null);
-  const { value: node, error } = useQuery(() => send("node", {}), { version: tick });
-  const refusal = hasCode(error, "unauthenticated") ? error : undefined;
+  const { node, refusal } = useQuery(loadNode, { version: tick }).value ?? {};
   const cluster = useQuery(loadCluster, { version: refusal ? null : tick });
   usePolling(advance, refusal ? SIGN_IN_POLL_MS : isLive ? POLL_MS : null);
   const { page } = route;
@@ -76,12 +83,12 @@ function Dashboard({ onSignIn }: { readonly onSignIn: (token: string) => void })
             <input type="checkbox" checked={isLive} onChange={() => setLive(!isLive)} />Live
           </label>
         </div>
-        <SignedInUser name={refusal ? undefined : node?.tokenName} />
+        <SignedInUser name={node?.tokenName} />
       </header>
       <main class="stack" data-page={page}>
         {refusal && <SignIn refusal={refusal.message} onSignIn={onSignIn} />}
         {!refusal && !node && <ClusterHealthBanner cluster={cluster} isLive={isLive} isBrief />}
-        {!refusal && node && (
+        {node && (
           <SessionContext.Provider value={{ ...session, node }}>
             <ClusterHealthBanner cluster={cluster} isLive={isLive} isBrief={!isOperating} />
             {page === "cluster" && cluster.value && <ClusterPage cluster={cluster.value} />}
@@ -122,6 +129,16 @@ function SignedInUser({ name }: { readonly name: string | undefined }): JSX.Elem
 function permittedPages(node: NodeAnswer | undefined): [name: string, title: string][] {
   const mayManage = node?.permissions.rights.includes("tokens");
   return Object.entries(PAGE_TITLES).filter(([name]) => name !== "access" || mayManage);
+}
+
+/** A refusal is a result, so that it lasts while the node is down afterwards. */
+async function loadNode(): Promise<{ readonly node?: NodeAnswer; readonly refusal?: Error }> {
+  try {
+    return { node: await send("node", {}) };
+  } catch (error) {
+    if (!hasCode(error, "unauthenticated")) throw error;
+    return { refusal: error as Error };
+  }
 }
 
 async function loadCluster(previous?: Cluster): Promise<Cluster> {

@@ -38,3 +38,18 @@ export function formatByteSize(bytes: number): string {
 export function truncateWithEllipsis(text: string, length: number): string {
   return text.length <= length ? text : `${text.slice(0, length).toWellFormed()}…`;
 }
+
+const DATE_AND_TIME_FORMAT = new Intl.DateTimeFormat("en-GB", {
+  dateStyle: "medium",
+  timeStyle: "medium",
+});
+
+/** Formats a time in epoch milliseconds as a date and time in the browser's time zone. */
+export function timeText(ms: number): string {
+  return DATE_AND_TIME_FORMAT.format(ms);
+}
+
+/** Rewrites the times in a node's message, which are in UTC, like the others on the page. */
+export function withLocalTimes(message: string): string {
+  return message.replace(/\d{4}-\d\d-\d\dT[\d:.]{12}Z/g, (utc) => timeText(Date.parse(utc)));
+}

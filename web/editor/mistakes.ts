@@ -3,7 +3,7 @@
 import { type Extension, StateEffect, StateField, type Text } from "@codemirror/state";
 import { Decoration, type DecorationSet, EditorView } from "@codemirror/view";
 import { printParseErrorCode, visit } from "jsonc-parser";
-import { parseAllDocuments } from "yaml";
+import { parseAllDocuments, visit as visitYaml } from "yaml";
 import type { Syntax, SyntaxErrorInfo } from "../dashboard/keys/code_editor.ts";
 
 /** Longer YAML texts are not checked, because parsing them would delay typing. */
@@ -37,8 +37,21 @@ function findJsonError(text: string): ErrorAtOffset | null {
 
 function findYamlError(text: string): ErrorAtOffset | null {
   if (text.length > CHECKED_YAML_LENGTH_MAX) return null;
-  const [error] = parseAllDocuments(text, { prettyErrors: false }).flatMap(({ errors }) => errors);
-  return error === undefined ? null : [error.pos[0], error.message];
+  const document = parseAllDocuments(text, { prettyErrors: false }).find(({ errors }) =>
+    errors.length > 0
+  );
+  if (document === undefined) return null;
+  const { pos: [errorOffset], code, message } = document.errors[0]!;
+  let offset = errorOffset;
+  // A missing quote is noticed at the end of its string, which may be many lines later.
+  visitYaml(document, {
+    Scalar(_, { range, type }) {
+      const isOpen = code === "MISSING_CHAR" && type?.startsWith("QUOTE") &&
+        range?.[1] === errorOffset;
+      if (isOpen) offset = range![0];
+    },
+  });
+  return [offset, message];
 }
 
 /**

@@ -1,6 +1,6 @@
 // Steps of the browser test on the Access page, signed in with `ada`, the only root token.
 
-import { assertEquals, assertFalse } from "@std/assert";
+import { assertEquals, assertFalse, assertNotMatch } from "@std/assert";
 import type { Kv } from "@raftkv/client";
 import { assertAccessible } from "../../process/accessibility.ts";
 import type { BrowserPage } from "../../process/browser_page.ts";
@@ -43,6 +43,28 @@ export const ACCESS_STEPS: Readonly<Record<string, (scene: AccessScene) => Promi
     for (const name of ["Save", "Repeat safely"]) await page.click(name);
     await page.waitFor(CLOSED);
     assertEquals(await shopRole(kv), [["shop/", "x"], ["metrics"]]);
+  },
+
+  async "a token that was created again under the open dialog is not revoked"({ kv, page }) {
+    await kv.auth.createToken("ci", { roles: [] });
+    for (const name of ["Live", "Revoke ci"]) await page.click(name);
+    await kv.auth.revokeToken("ci");
+    await kv.auth.createToken("ci", { roles: [], ttl: 3_600 });
+    await page.click("Revoke");
+    await page.shows("dialog", /Somebody has created ci again/);
+    for (const name of ["Cancel", "Live"]) await page.click(name);
+    await kv.auth.revokeToken("ci");
+  },
+
+  async "a role's name and prefix get errors that say what to write"({ page }) {
+    await page.click("New role");
+    await page.fill("Name", "..");
+    assertFalse(await page.evaluate(`document.querySelector("dialog form").checkValidity()`));
+    await page.fill("Name", "quoted");
+    await page.fill("Prefixes to read", '"abc');
+    await page.click("Save");
+    await page.shows("dialog", /must be a whole JSON string/);
+    await page.click("Cancel");
   },
 
   async "neither New role nor Delete destroys a role that the page has not seen"({ kv, page }) {
@@ -144,5 +166,18 @@ export const ACCESS_STEPS: Readonly<Record<string, (scene: AccessScene) => Promi
     await page.fill("Type lockout to confirm", "lockout");
     await page.click("Revoke");
     await page.shows("#sign-in", /was revoked/);
+  },
+
+  async "a revoked user does not appear signed in while the node is down"({ page }) {
+    await page.evaluate(`{
+      window.lostCount = 0;
+      window.realFetch = fetch;
+      fetch = () => Promise.reject(new TypeError(\`lost \${++lostCount}\`));
+      null
+    }`);
+    await page.waitFor("lostCount > 1");
+    await page.shows("#sign-in", /was revoked/);
+    assertNotMatch(await page.textOf("header"), /eve/);
+    await page.evaluate("fetch = realFetch; null");
   },
 };

@@ -11,6 +11,7 @@ import { needs } from "../../support/needs.ts";
 import { CHANGE_STEPS } from "./change_steps.ts";
 import { FORM_STEPS } from "./form_steps.ts";
 import { CLOSED, EDITOR, type NodeScene, type NodeSteps, submitsOnEnter } from "./scene.ts";
+import { TRUTHFUL_STEPS } from "./truthful_steps.ts";
 
 const DOCUMENT = JSON.stringify(Array.from({ length: 1_200 }, (_, at) => `item ${at}`), null, 2);
 
@@ -124,7 +125,7 @@ const STEPS: NodeSteps = {
     for (const [key, keys, expected] of cases) {
       await edit(scene, key, DOCUMENT);
       await press(page, keys);
-      const hasMistake = key === "lines";
+      const hasMistake = key === "lines" || key === "all";
       assertEquals(await save(scene, key, { hasMistake }), expected);
     }
     assertEquals(page.errors, []);
@@ -339,7 +340,14 @@ Deno.test(
     await using page = await BrowserPage.open(`${url}/`);
     await page.emulate({ width: 1360 });
     const show = (fragment: string) => page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
-    for (const [name, step] of Object.entries({ ...STEPS, ...FORM_STEPS, ...CHANGE_STEPS })) {
+    for (
+      const [name, step] of Object.entries({
+        ...STEPS,
+        ...FORM_STEPS,
+        ...CHANGE_STEPS,
+        ...TRUTHFUL_STEPS,
+      })
+    ) {
       // A step begins where the one before it has ended.
       if (!await test.step(name, () => step({ kv, url, page, show }))) return;
     }

@@ -7,7 +7,7 @@ import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { drain, failAll, listen } from "../../support/client/failed_messages.ts";
 import { needs } from "../../support/needs.ts";
-import { CLOSED } from "./scene.ts";
+import { CLOSED, isInWindow } from "./scene.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -67,9 +67,21 @@ Deno.test(
       await page.waitFor(`document.querySelectorAll(".messages li").length === 20`);
     });
 
-    await test.step("one click retries a message", async () => {
+    await test.step("a double click retries one message, and the result is in the window", async () => {
+      await page.emulate({ width: 390, height: 640 });
       await page.click(`Retry ${await newestId()}`);
+      await page.evaluate(`document.querySelector("dialog .primary").dispatchEvent(
+        new MouseEvent("click", { bubbles: true, cancelable: true, detail: 2 }))`);
+      assertFalse(/Waiting/.test(await page.textOf("dialog")));
+      await page.click("Retry");
       await page.shows("#failed", /Retried 1 message\./);
+      await page.waitFor(isInWindow("#failed .notice"));
+      await page.click("images");
+      await page.waitFor(isInWindow("#controls h2"));
+      await page.evaluate(`location.hash = "#queues?queue=none"`);
+      await page.shows("main", /There is no queue none/);
+      await page.click("mail");
+      await page.emulate({ width: 1360 });
       assertEquals(await drain(mail), [{ to: "<img src=x>", n: 1n }]);
       await page.shows(".messages", /^Error: No route to host/);
     });
@@ -99,7 +111,7 @@ Deno.test(
       await page.shows("#queue-list", /images\/hooks/);
       await page.click("images/hooks");
       await page.shows("#failed", /^Failed messages of images\/hooks[^]*"hook"/);
-      await page.click(`Retry ${await newestId()}`);
+      for (const name of [`Retry ${await newestId()}`, "Retry"]) await page.click(name);
       await page.shows("#failed", /Retried 1 message\./);
       assertEquals(await drain(images, "hooks"), ["hook"]);
       await page.click("mail");

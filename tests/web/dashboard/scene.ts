@@ -65,3 +65,9 @@ export async function fill({ client }: ServedNode, keys: number): Promise<void> 
     await Promise.all(Array.from({ length: 8 }, (_, at) => write(first + 125 * at)));
   }
 }
+
+/** Returns the expression that holds while all of an element is in the window. */
+export function isInWindow(selector: string): string {
+  const box = `document.querySelector(${JSON.stringify(selector)})?.getBoundingClientRect()`;
+  return `${box}.top >= 0 && ${box}.bottom <= innerHeight`;
+}

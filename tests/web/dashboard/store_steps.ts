@@ -149,6 +149,7 @@ export const STORE_STEPS: Steps = {
     const undone = { revision: revision + 1 };
     assertEquals((await client.get("app/a", undone))?.value, bytes.toBase64());
     assertEquals(await client.get("app/b", undone), null);
+    await page.evaluate("location.reload()");
     await undo();
     await page.shows("dialog", /Nothing was written/);
     await page.press("Escape");

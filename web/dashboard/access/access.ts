@@ -15,6 +15,14 @@ export const ROLE_PART_TITLES = [
   ["rights", "Rights"],
 ] as const;
 
+/** The attributes of the field for the name of a token or role. A name such as `..` cannot be sent. */
+export const NAME_FIELD = {
+  name: "name",
+  required: true,
+  pattern: String.raw`\w[\w.@\-]{0,63}`,
+  title: "1 to 64 letters, digits or _ . @ -, beginning with a letter, a digit or _",
+} as const;
+
 /** Reads the current state. These reads are linearizable, so a change can be checked against them. */
 export async function readAccess(): Promise<Access> {
   const [auth, { tokens }, { roles }] = await Promise.all([
@@ -35,10 +43,4 @@ export function isSameRole(a: RoleJson | undefined, b: RoleJson | undefined): bo
   const describe = (role: RoleJson | undefined) =>
     JSON.stringify(role && ROLE_PART_TITLES.map(([part]) => role[part].toSorted()));
   return describe(a) === describe(b);
-}
-
-/** Returns the state after a role is replaced by `role`, or without it deleted. */
-export function withRole(access: Access, name: string, role?: RoleJson): Access {
-  const others = access.roles.filter((each) => each.name !== name);
-  return { ...access, roles: role === undefined ? others : [...others, role] };
 }

@@ -3,6 +3,7 @@
 
 import { printable, printableJson } from "@raftkv/core/api/printable";
 import { prefixOfText } from "../keys/names.ts";
+import { jsonErrorOf } from "../keys/value.ts";
 
 /**
  * Returns one line per prefix, with `*` for the empty prefix. A prefix that `prefixesOfLines` would
@@ -27,7 +28,12 @@ export function linesOfPrefixes(prefixes: readonly string[]): string {
 export function prefixesOfLines(text: string): string[] {
   return text.split("\n").map((line) => line.trim()).filter((line) => line !== "").map((line) => {
     if (line === "*") return "";
-    if (line.startsWith('"')) return JSON.parse(line);
+    if (line.startsWith('"')) {
+      if (jsonErrorOf(line) === null) return JSON.parse(line);
+      throw new SyntaxError(
+        `A prefix that begins with a quote must be a whole JSON string: ${line}`,
+      );
+    }
     if (!line.endsWith("*")) return prefixOfText(line);
     throw new SyntaxError(`A prefix is the start of keys, without a star: ${line}`);
   });

@@ -4,7 +4,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { prefixesOfNamespace } from "@raftkv/client/namespace";
-import type { Right, RoleJson } from "@raftkv/core/api";
+import { type Right, type RoleJson, withRole } from "@raftkv/core/api";
 import { ensureDeleted, send } from "../api/store.ts";
 import { countWithNoun } from "../format.ts";
 import { nameOfPrefix } from "../keys/names.ts";
@@ -14,10 +14,10 @@ import { CheckboxGroup, checkedOptionsOf, type FormFields } from "../ui/form.tsx
 import {
   type Access,
   isSameRole,
+  NAME_FIELD,
   readAccess,
   ROLE_PART_TITLES,
   roleOf,
-  withRole,
 } from "./access.ts";
 import { linesOfPrefixes, prefixesOfLines } from "./prefixes.ts";
 import { useLockoutCheck } from "./use_lockout_check.tsx";
@@ -71,7 +71,7 @@ export function RoleEditor({ role, access, onClose }: RoleDialogProps): JSX.Elem
     >
       {role === BLANK_NEW_ROLE && (
         <label>
-          Name <input name="name" required />
+          Name <input {...NAME_FIELD} />
         </label>
       )}
       <label>

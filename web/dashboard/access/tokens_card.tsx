@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { NewTokenAnswer, RequestOf } from "@raftkv/core/api";
+import { type NewTokenAnswer, type RequestOf, withoutToken } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
 import { ensureDeleted, hasCode, send } from "../api/store.ts";
 import { Card } from "../ui/card.tsx";
@@ -16,7 +16,7 @@ import {
   RadioGroup,
 } from "../ui/form.tsx";
 import { Time } from "../ui/time.tsx";
-import { type Access, readAccess } from "./access.ts";
+import { type Access, NAME_FIELD, readAccess } from "./access.ts";
 import { useLockoutCheck } from "./use_lockout_check.tsx";
 
 /** Lists the access tokens. */
@@ -83,13 +83,20 @@ function RevokeTokenDialog({ name, access, onClose }: {
   readonly access: Access;
   readonly onClose: () => void;
 }): JSX.Element {
-  const revocationIn = (before: Access) => (
-    { before, after: { ...before, tokens: before.tokens.filter((token) => token.name !== name) } }
-  );
+  const revocationIn = (before: Access) => ({ before, after: withoutToken(before, name) });
   const lockout = useLockoutCheck(revocationIn(access));
+  // Tokens have no revision. One of this name is another if it differs, or if a poll has missed it.
+  const describe = ({ tokens }: Access) =>
+    JSON.stringify(tokens.find((each) => each.name === name));
+  const shown = useRef<string | undefined>(describe(access));
+  if (describe(access) !== shown.current) shown.current = undefined;
 
   async function revoke(_: string, fields: FormFields): Promise<undefined> {
-    lockout.check(revocationIn(await readAccess()), fields);
+    const before = await readAccess();
+    if (![shown.current, undefined].includes(describe(before))) {
+      throw new Error(`Nothing was revoked: Somebody has created ${name} again in the meantime`);
+    }
+    lockout.check(revocationIn(before), fields);
     await ensureDeleted(send("revokeToken", { name }), "token_not_found");
   }
 
@@ -166,7 +173,7 @@ function NewTokenDialog(
       onClose={onClose}
     >
       <label>
-        Name <input name="name" required />
+        Name <input {...NAME_FIELD} />
       </label>
       <RadioGroup
         legend="Authenticates with"

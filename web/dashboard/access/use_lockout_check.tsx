@@ -27,7 +27,7 @@ export function useLockoutCheck(expected?: AccessChange): LockoutCheck {
     confirmation: wasFound || (expected && locksOut(expected))
       ? (
         <>
-          <p class="notice bad">No other token can manage tokens. {LOCKOUT_WARNING}</p>
+          <p class="notice bad">{LOCKOUT_WARNING}</p>
           <label>
             Type lockout to confirm <input name="lockout" required />
           </label>

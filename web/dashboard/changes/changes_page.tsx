@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
+import { DEFAULT_DATABASE } from "@raftkv/core/deno-kv";
 import { nameOfKey, nameOfPrefix, prefixOfText } from "../keys/names.ts";
 import { hrefOf, hrefOfKey, parseRoute } from "../route.ts";
 import { useSession } from "../session.ts";
@@ -61,7 +62,9 @@ function PrefixAndRangeForm(): JSX.Element {
     if (from !== undefined && revision !== undefined && from > revision) {
       throw new Error("Cannot compare: From is later than To");
     }
-    const subject = key ? { key } : { prefix: typed === shown ? prefix : prefixOfText(typed) };
+    const subject = key
+      ? { key }
+      : { prefix: typed === shown ? prefix : prefixOfText(typed, DEFAULT_DATABASE) };
     const after = revision?.toString();
     const asked = { page: "changes", ...subject, after, revision, from } as const;
     form.askedHref = hrefOf(parseRoute(hrefOf(asked)));

@@ -29,7 +29,13 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
   const controls = query.value && (
     <div class="row">
       <a href={hrefOf({ page: "keys", prefix, key, revision: from })}>Keys before</a>
-      <UndoDiffButton diff={query.value} from={from} onUndone={() => setUndone(query.value)} />
+      {undone !== query.value && (
+        <UndoDiffButton
+          diff={query.value}
+          from={from}
+          onUndone={() => setUndone(query.value)}
+        />
+      )}
     </div>
   );
   return (

@@ -4,6 +4,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { RequestOf } from "@raftkv/core/api";
 import { hasCode, readStale } from "../api/store.ts";
+import { withLocalTimes } from "../format.ts";
 import { useSession } from "../session.ts";
 import { Form, type FormFields } from "../ui/form.tsx";
 
@@ -112,7 +113,7 @@ export function HistoryPointForm({ onSubmit, children, ...props }: {
   const submit = (fields: FormFields) => {
     setNotice(null);
     onSubmit(fields, (name) => resolveRevision(fields, name))
-      .catch(({ message }) => setNotice({ level: "bad", text: message }));
+      .catch(({ message }) => setNotice({ level: "bad", text: withLocalTimes(message) }));
   };
   return (
     <Form {...props} onSubmit={submit} onInput={() => setNotice(null)}>

@@ -29,7 +29,7 @@ export function ClusterPage({ cluster }: { readonly cluster: Cluster }): JSX.Ele
   return (
     <>
       <QueueNotice />
-      <div class="columns wide-last">
+      <div class="columns">
         <EventsCard nodeId={cluster.nodeId} />
         <NodeTable cluster={cluster} />
       </div>

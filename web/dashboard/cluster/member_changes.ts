@@ -33,7 +33,8 @@ export function canChangeMembersNow(cluster: Cluster, rights: readonly string[])
 export function offeredMemberChanges(cluster: Cluster, member?: Member): MemberChange[] {
   const { leader, voters, configurationIndex: expectedIndex = 0 } = cluster;
   const change = (body: MembersBody) => ["changeMembers", { ...body, expectedIndex }] as const;
-  const start = `Start it with raftkv serve --join ${leader?.url} and --listen.`;
+  const start = `Start it with raftkv serve --join ${leader?.url} and --listen, and with the ` +
+    "cluster's secret, if it has one, in RAFTKV_SECRET.";
   if (member === undefined) {
     return [true, false].map((voter) => ({
       verb: voter ? "Add voter" : "Add learner",
@@ -60,7 +61,8 @@ export function offeredMemberChanges(cluster: Cluster, member?: Member): MemberC
     },
     {
       verb: "Change URL",
-      consequence: `The other members connect to ${id} at the new URL.`,
+      consequence: `The other members connect to ${id} only at the new URL. That is not checked, ` +
+        `since ${id} may start there later: until then it is unreachable.`,
       asks: "url",
       request: (url) => change({ move: [{ id, url }] }),
     },

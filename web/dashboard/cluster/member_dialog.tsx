@@ -28,6 +28,8 @@ export function MemberDialog(
   const changes = offeredMemberChanges(cluster, member);
   const [verb, setVerb] = useState(first ?? changes[0]!.verb);
   const { consequence, asks, request } = changes.find((each) => each.verb === verb)!;
+  const isLastAction = verb === "Remove" && member?.id === cluster.nodeId;
+  const [isRemoved, setRemoved] = useState(false);
 
   async function change(_: string, { url = "", id }: FormFields): Promise<undefined> {
     if (asks === "id" && id !== member?.id) {
@@ -35,6 +37,17 @@ export function MemberDialog(
     }
     const [op, fields] = request(url);
     await send(op, fields);
+    setRemoved(isLastAction);
+  }
+
+  if (isRemoved) {
+    const others = cluster.members.filter((each) => each !== member);
+    return (
+      <FormDialog key="done" title={`Removed ${cluster.nodeId}`} onClose={onClose}>
+        <p>It has served this page, and now stops.</p>
+        <p class="row">{others.map(({ id, url }) => <a key={id} href={url}>Open {id}</a>)}</p>
+      </FormDialog>
+    );
   }
 
   return (
@@ -42,6 +55,7 @@ export function MemberDialog(
       title={member ? `Manage ${member.id}` : "Add a member"}
       verb="Confirm"
       change={change}
+      staysOpen={isLastAction}
       onClose={onClose}
     >
       <RadioGroup

@@ -15,10 +15,10 @@ import { CodeField } from "./code_field.tsx";
 import { convertDraftToForm } from "./conversion.ts";
 import { KeyField } from "./key_field.tsx";
 import { nameOfKey, newKeyOfText, tryKeyOfText } from "./names.ts";
-import { holdsJson, isJson, syntaxOf } from "./syntax.ts";
+import { holdsJson, isJson, storedSyntaxOf, syntaxOf } from "./syntax.ts";
 import { type EditTarget, type KeyEditorState, useEdit } from "./unsaved.ts";
 import { useMistakeCheck } from "./use_mistake_check.tsx";
-import { parseDraft, selectableFormatLabels, type ValueForm } from "./value.ts";
+import { type Draft, parseDraft, selectableFormatLabels, type ValueForm } from "./value.ts";
 
 const EXPIRY_OPTIONS = { never: "Never", ttl: "After a time" };
 const LEASED_KEY_EXPIRY_OPTIONS = { lease: "As before", ...EXPIRY_OPTIONS };
@@ -127,6 +127,8 @@ function ValueFields(
   const [refused, setRefused] = useState<ValueForm | null>(null);
   const forms = selectableFormatLabels(databaseOf(name) !== null || draft.form === "deno");
   const wasJson = useMemo(() => holdsJson(base), [base]);
+  const stored = useMemo(() => storedSyntaxOf(base), [base]);
+  const denoMistake = useMemo(() => denoMistakeOf(draft), [draft]);
   // Warn if a value that was valid JSON no longer is. The format JSON rejects it, but Text would
   // store it.
   const isBroken = useMemo(() => wasJson && draft.form === "text" && !isJson(draft.text), [
@@ -151,7 +153,7 @@ function ValueFields(
       <CodeField
         label="Value"
         text={draft.text}
-        syntax={syntaxOf(draft, { key: name, wasJson })}
+        syntax={syntaxOf(draft, { key: name, stored })}
         placeholder={draft.form === "deno" ? DENO_VALUE_PLACEHOLDER : ""}
         takesFocus={!isNew}
         editorRef={editorRef}
@@ -159,6 +161,7 @@ function ValueFields(
       />
       <div role="status">
         {isBroken && <p class="notice warning">This text was valid JSON, and no longer is.</p>}
+        {denoMistake && <p class="notice warning">{denoMistake}</p>}
       </div>
       <RadioGroup legend="Store as" options={forms} chosen={draft.form} onChoose={onChoose} />
       {refused && (
@@ -169,6 +172,16 @@ function ValueFields(
       )}
     </>
   );
+}
+
+/** Returns why a draft in the notation of Deno KV cannot be saved. A long one is checked only by Save. */
+function denoMistakeOf(draft: Draft): string | undefined {
+  if (draft.form !== "deno" || draft.text === "" || draft.text.length > 50_000) return undefined;
+  try {
+    parseDraft(draft);
+  } catch (error) {
+    return (error as Error).message;
+  }
 }
 
 const DENO_VALUE_PLACEHOLDER =

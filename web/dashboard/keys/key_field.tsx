@@ -4,7 +4,10 @@ import type { JSX } from "preact";
 import { databaseOf, HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
 import { nameOfKey, tryKeyOfText } from "./names.ts";
 
-/** Asks for a key, and warns of one that programs of Deno KV would not see. */
+/**
+ * Asks for a key, and warns of one that programs of Deno KV would not see. If it only looks like one of
+ * theirs, the form needs a confirmation.
+ */
 export function KeyField({ label, text, folder, onInput }: {
   readonly label: string;
   readonly text: string;
@@ -39,6 +42,12 @@ export function KeyField({ label, text, folder, onInput }: {
           <p class="notice warning">{HIDDEN_KEY_WARNING}</p>
         )}
       </div>
+      {stored === text && /^\s*\[/.test(text) && (
+        <label key={text} class="inline notice warning">
+          <input type="checkbox" required />
+          This is not in the notation of Deno KV, as in {'["users", 1]'}. Save it as a plain key
+        </label>
+      )}
     </>
   );
 }

@@ -3,11 +3,10 @@
 import type { JSX } from "preact";
 import type { FolderAnswer, FolderJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
-import { countWithNoun, formatByteSize, formatDuration } from "../format.ts";
+import { countWithNoun, formatByteSize, formatDuration, timeText } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "../ui/icon.tsx";
-import { timeText } from "../ui/time.tsx";
 import { displayNameInFolder } from "./names.ts";
 
 type KeyOrFolder = FolderJson | FolderAnswer["items"][number];

@@ -1,6 +1,6 @@
 // The page of the keys: a folder, and beside it the key that is open.
 
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { JSX } from "preact";
 import { RollbackDialog } from "../changes/rollback.tsx";
 import { isUnderAnyPrefix, permittedPrefixesWithin } from "../permissions.ts";
@@ -77,6 +77,9 @@ function FolderBrowser(): JSX.Element {
   const { route, showAfresh } = useSession();
   const { prefix, search, sort, delimiter, match } = route;
   const firstPage = { ...route, after: undefined, before: undefined };
+  const searchField = useRef<HTMLInputElement>(null);
+  // The field follows Back and links, and otherwise keeps what the user types.
+  useLayoutEffect(() => void (searchField.current!.value = search ?? ""), [prefix, search]);
   const sortedBy = (order: typeof sort, title: string) => (
     <a href={hrefOf({ ...firstPage, sort: order })} aria-current={sort === order}>{title}</a>
   );
@@ -117,14 +120,13 @@ function FolderBrowser(): JSX.Element {
           </label>
         )}
         <Form
-          key={prefix}
           class="inline"
           onSubmit={({ search }) => showAfresh({ ...firstPage, search })}
         >
           <input
             type="search"
             name="search"
-            defaultValue={search}
+            ref={searchField}
             aria-label="Text in keys or values"
             placeholder="Key or value"
           />

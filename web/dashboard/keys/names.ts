@@ -142,10 +142,12 @@ export function tryKeyOfText(text: string, folder: string): string | null {
 /**
  * Converts typed text to the stored prefix. Text that is not in Deno KV notation is returned
  * unchanged.
+ *
+ * @param database The database of text that names none, such as `["users"]`.
  */
-export function prefixOfText(text: string): string {
+export function prefixOfText(text: string, database: string | null = null): string {
   try {
-    const key = parseKey(text.replace(/, …]$/, "]"));
+    const key = parseKey(text.replace(/, …]$/, "]"), database);
     return key === null ? text : `${storedKeyOf(key)}/`;
   } catch {
     return text;

@@ -2,7 +2,13 @@
 // check.
 
 import type { Syntax } from "./code_editor.ts";
-import { decodeUtf8KeepingBom, type Draft, jsonErrorOf, type Value } from "./value.ts";
+import {
+  decodeUtf8KeepingBom,
+  type Draft,
+  hasJsonExtension,
+  jsonErrorOf,
+  type Value,
+} from "./value.ts";
 
 /** Whether a value is JSON, also if it is stored as text. */
 export function holdsJson(value: Value | null): boolean {
@@ -14,22 +20,25 @@ export function isJson(text: string): boolean {
   return jsonErrorOf(text.replace(/^\ufeff/, "")) === null;
 }
 
-/** Whether a key is named like a JSON file. */
-export function hasJsonExtension(key: string): boolean {
-  return /\.json$/i.test(key);
+/** Returns the syntax that a stored value has, which its drafts keep however they are edited. */
+export function storedSyntaxOf(value: Value | null): Syntax {
+  if (value === null || value.encoding === "bytes") return "plain";
+  const text = decodeUtf8KeepingBom(value.bytes);
+  return /^\s*[[{]/.test(text) && isJson(text) ? "json" : syntaxOfFirstLines(text);
 }
 
-/**
- * Chooses the syntax of a draft from its format, the key's file extension, whether the stored value
- * was JSON, or its first lines.
- */
+/** Chooses the syntax of a draft from its format, the key's file extension, the stored value, or its text. */
 export function syntaxOf(
   { text, form }: Draft,
-  { key, wasJson }: { readonly key: string; readonly wasJson: boolean },
+  { key, stored }: { readonly key: string; readonly stored: Syntax },
 ): Syntax {
   if (form !== "text") return form === "json" ? "json" : "plain";
   if (/\.ya?ml$/i.test(key)) return "yaml";
-  if ((wasJson && /^\s*[[{]/.test(text)) || hasJsonExtension(key)) return "json";
+  if (hasJsonExtension(key)) return "json";
+  return stored === "plain" ? syntaxOfFirstLines(text) : stored;
+}
+
+function syntaxOfFirstLines(text: string): Syntax {
   const [first = "", second] = text.split("\n", 100).filter((line) => /^\s*[^\s#]/.test(line));
   const isYaml = second !== undefined && /^\ufeff?(?:---|[\w./-]+:)(?:\s|$)/.test(first);
   return isYaml ? "yaml" : "plain";

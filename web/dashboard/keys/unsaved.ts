@@ -7,8 +7,7 @@ import type { Entry } from "../api/store.ts";
 import type { TypedDuration } from "../ui/form.tsx";
 import type { DraftSource } from "./conversion.ts";
 import { prefilledNewKeyText, tryKeyOfText } from "./names.ts";
-import { hasJsonExtension } from "./syntax.ts";
-import { type Draft, draftOf, type ValueForm } from "./value.ts";
+import { type Draft, draftOf, hasJsonExtension, type ValueForm } from "./value.ts";
 
 /** The key that is edited, or the folder of a new one. */
 export interface EditTarget {

@@ -96,9 +96,18 @@ export function draftOf(value: Value, key: string): Draft {
     return { text, form };
   }
   if (form === "deno") return { text: formatValue(value, form), form };
-  return form === "json"
-    ? draftOfJson(decodeUtf8KeepingBom(bytes))
-    : draftOfText(decodeUtf8KeepingBom(bytes));
+  const text = decodeUtf8KeepingBom(bytes);
+  if (form === "json") return draftOfJson(text);
+  // The store keeps a JSON string as its text, which a JSON file would need in quotes.
+  const isJsonString = hasJsonExtension(key) && !/[[{"\n]/.test(text) && jsonErrorOf(text) !== null;
+  return isJsonString && text !== ""
+    ? { text: printableJson(text), form: "json" }
+    : draftOfText(text);
+}
+
+/** Whether a key is named like a JSON file. */
+export function hasJsonExtension(key: string): boolean {
+  return /\.json$/i.test(key);
 }
 
 function draftOfText(stored: string): Draft {

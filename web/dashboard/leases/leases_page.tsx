@@ -40,7 +40,9 @@ function LeasesCard({ onRevoke }: RevokeProps): JSX.Element {
             {leases.length === 0
               ? (
                 <p class="quiet">
-                  There are no leases. A lease deletes its keys unless its owner renews it.
+                  {after === undefined
+                    ? "There are no leases. A lease deletes its keys unless its owner renews it."
+                    : "This page has no leases any more."}
                 </p>
               )
               : (

@@ -82,7 +82,7 @@ function LockOrElectionRow(
         <a href={hrefOfKey(key)}>{isAnonymous ? `lease ${lease ?? "missing"}` : value}</a>
         <Author name={key} modRevision={modRevision} />
       </td>
-      <td data-title="Token">{formatInteger(createRevision)}</td>
+      <td data-title="Token" class="whole">{formatInteger(createRevision)}</td>
       <td data-title="Waiting">{formatInteger(waiting)}</td>
       <td data-title="Time left">{lease && <LeaseCountdown id={lease} />}</td>
       <td class="number">

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { isClaimKey } from "@raftkv/client/node-connection";
-import { ensureDeleted, readStale, send } from "../api/store.ts";
+import { ensureDeleted, hasCode, readStale, send } from "../api/store.ts";
 import { countWithNoun } from "../format.ts";
 import { nameOfKey } from "../keys/names.ts";
 import { isUnderAnyPrefix } from "../permissions.ts";
@@ -10,7 +10,7 @@ import { useSession } from "../session.ts";
 import { FormDialog } from "../ui/dialog.tsx";
 import { QueryResultView } from "../ui/loaded.tsx";
 import { TruncatedList } from "../ui/truncated_list.tsx";
-import { useStoreQuery } from "../ui/use_query.ts";
+import { useQuery } from "../ui/use_query.ts";
 import { LostClaimWarning } from "./lost_claim.tsx";
 
 /** The callback with which a row asks the page for the dialog, which must outlive the row. */
@@ -36,30 +36,40 @@ export function RevokeLeaseButton({ id, keys, onRevoke }: RevokeProps & {
 export function RevokeLeaseDialog(
   { id: lease, onClose }: { readonly id: string; readonly onClose: () => void },
 ): JSX.Element {
-  const query = useStoreQuery(() => readStale("leaseTimeToLive", { lease }), { key: [lease] });
+  // The end of a lease without keys changes no revision.
+  const { tick } = useSession();
+  const query = useQuery(() => readStale("leaseTimeToLive", { lease }), {
+    key: [lease],
+    version: tick,
+  });
   const revoke = (idempotencyKey: string) =>
     ensureDeleted(send("leaseRevoke", { lease, idempotencyKey }), "lease_not_found");
+  const hasEnded = hasCode(query.error, "lease_not_found");
   return (
     <FormDialog
       title={`Revoke lease ${lease}?`}
-      {...query.value && { verb: "Revoke", change: revoke }}
+      {...query.value && !hasEnded && { verb: "Revoke", change: revoke }}
       onClose={onClose}
     >
-      <QueryResultView query={query}>
-        {({ keys }) => (
-          <>
-            <p>
-              This ends the lease and deletes <b>{countWithNoun(keys.length, "key")}</b>{" "}
-              at once. Its owner can no longer renew it, and Changes cannot bring the keys back.
-            </p>
-            {keys.length > 0 && (
-              <TruncatedList items={keys.map((key) => ({ key }))}>
-                {({ key }) => <code>{nameOfKey(key)}</code>}
-              </TruncatedList>
-            )}
-            {keys.some((key) => isClaimKey(key, lease)) && <LostClaimWarning />}
-          </>
-        )}
+      <QueryResultView query={hasEnded ? { value: null } : query}>
+        {(found) => {
+          if (found === null) return <p role="status">This lease has ended.</p>;
+          const { keys } = found;
+          return (
+            <>
+              <p>
+                This ends the lease and deletes <b>{countWithNoun(keys.length, "key")}</b>{" "}
+                at once. Its owner can no longer renew it, and Changes cannot bring the keys back.
+              </p>
+              {keys.length > 0 && (
+                <TruncatedList items={keys.map((key) => ({ key }))}>
+                  {({ key }) => <code>{nameOfKey(key)}</code>}
+                </TruncatedList>
+              )}
+              {keys.some((key) => isClaimKey(key, lease)) && <LostClaimWarning />}
+            </>
+          );
+        }}
       </QueryResultView>
     </FormDialog>
   );

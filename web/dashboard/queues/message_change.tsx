@@ -28,7 +28,7 @@ export interface ChangeRequest {
 }
 
 /** Changes the selected messages, and returns a summary of the result for the user. */
-export async function applyChange(
+async function applyChange(
   { verb, selection }: ChangeRequest,
   options: Omit<ChangeOptions, "action">,
 ): Promise<string> {

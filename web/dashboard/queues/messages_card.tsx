@@ -17,9 +17,8 @@ import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { QueryResultView } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
-import { useAction } from "../ui/use_action.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
-import { applyChange, ChangeDialog, type ChangeRequest } from "./message_change.tsx";
+import { ChangeDialog, type ChangeRequest } from "./message_change.tsx";
 import { QUEUE_ADAPTER } from "./use_queues.ts";
 
 const PAGE_SIZE = 20;
@@ -56,19 +55,12 @@ export function MessagesCard(
     : undefined;
   const [asked, ask] = useState<ChangeRequest | null>(null);
   const [result, setResult] = useState("");
-  const { run, outcome } = useAction({ title: "Retry a message" });
   const mayChange = isUnderAnyPrefix(permissions.write, prefixOfQueue(path));
   const load = () => read(QUEUE_ADAPTER, path, { limit: PAGE_SIZE, after, dateMs });
   const all = { selection: { path, state, revision }, count };
-  const change = ({ id, value }: QueueMessage, verb: ChangeRequest["verb"]) => {
-    const request = { verb, selection: { path, state, ids: [id] }, count: 1, value };
-    // The list of delayed messages moves by itself, so the dialog shows which one was hit.
-    if (verb !== "Retry") return ask(request);
-    run(async () => {
-      setResult("");
-      setResult(await applyChange(request, { dateMs }));
-    });
-  };
+  // The lists move by themselves, so a dialog shows which message a click has hit.
+  const change = ({ id, value }: QueueMessage, verb: ChangeRequest["verb"]) =>
+    ask({ verb, selection: { path, state, ids: [id] }, count: 1, value });
   return (
     <Card
       id={state}
@@ -84,8 +76,6 @@ export function MessagesCard(
         </div>
       )}
     >
-      <div role="status">{result && <p class="notice">{result}</p>}</div>
-      {outcome}
       <QueryResultView query={useStoreQuery(load, { key: [path, after] })}>
         {({ messages, next }) => (
           <>
@@ -106,6 +96,7 @@ export function MessagesCard(
           </>
         )}
       </QueryResultView>
+      <div role="status" class="in-view">{result && <p class="notice">{result}</p>}</div>
       {asked && <ChangeDialog change={asked} onResult={setResult} onClose={() => ask(null)} />}
     </Card>
   );

@@ -1,9 +1,10 @@
 // The page of queues: their backlogs, and the messages of one of them.
 
 import { Fragment, type JSX } from "preact";
+import { printable } from "@raftkv/core/api/printable";
 import type { QueueState } from "@raftkv/core/queues";
 import { readOldestWaitingMessage } from "@raftkv/denokv/queues";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { formatDuration, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
@@ -34,6 +35,10 @@ function QueueTableAndDetails({ queues }: { readonly queues: readonly QueueState
     setUsual((queues.find(({ failed }) => failed > 0) ?? queues[0]!).path);
   }
   const open = queues.find(({ path }) => path === (route.queue ?? usual));
+  // On a phone, the details begin below the screen.
+  useEffect(() => {
+    if (route.queue !== undefined) document.querySelector<HTMLElement>("#controls h2")?.focus();
+  }, [route.queue]);
   return (
     <>
       <Card id="queue-list" title="Queues">
@@ -60,6 +65,9 @@ function QueueTableAndDetails({ queues }: { readonly queues: readonly QueueState
             </table>
           )}
       </Card>
+      {!open && route.queue !== undefined && (
+        <p class="notice warning">There is no queue {printable(route.queue)} that you may read.</p>
+      )}
       {open && (
         <Fragment key={open.path}>
           <ControlsCard queue={open} />

@@ -17,6 +17,7 @@ export function Form({ onSubmit, ...props }: {
     <form
       {...props}
       autocomplete="off"
+      autocapitalize="none"
       spellcheck={false}
       onSubmit={(event) => {
         event.preventDefault();

@@ -2,19 +2,9 @@
 
 import type { JSX } from "preact";
 import { readStale } from "../api/store.ts";
-import { formatDuration } from "../format.ts";
+import { formatDuration, timeText } from "../format.ts";
 import { useSession } from "../session.ts";
 import { useQuery } from "./use_query.ts";
-
-const DATE_AND_TIME_FORMAT = new Intl.DateTimeFormat("en-GB", {
-  dateStyle: "medium",
-  timeStyle: "medium",
-});
-
-/** Formats a time in epoch milliseconds as a date and time in the browser's time zone. */
-export function timeText(ms: number): string {
-  return DATE_AND_TIME_FORMAT.format(ms);
-}
 
 /** Shows a local time. Its tooltip says how long ago or ahead that is, and gives the time in UTC. */
 export function Time({ ms }: { readonly ms: number }): JSX.Element {
