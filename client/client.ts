@@ -115,27 +115,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { memoryBytes, folders } = await kv.sizes({ limit: 10 });
    * ```
-   * @returns These fields:
-   * - `revision: integer` The revision of the store that the response reflects.
-   * - `sizeBytes: integer` The size of the values.
-   * - `memoryBytes: integer` An estimate of the part of the quota that keys and values take, without their history.
-   * - `earliestMs?: integer` The time at which the history begins. A key without `timeMs` is older.
-   * - `count: integer` The number of keys with the requested prefix, at any depth.
-   * - `folders: object[]` The folders among the `limit` largest children, by `memoryBytes` and largest first.
-   *   - `prefix: string` The prefix, with the delimiter.
-   *   - `count: integer` The number of keys with the prefix, at any depth.
-   *   - `sizeBytes: integer` The size of the values.
-   *   - `memoryBytes: integer` An estimate of the part of the quota that keys and values take, without their history.
-   * - `items: object[]` The keys among the `limit` largest children, in the same order.
-   *   - `key: string` The key.
-   *   - `createRevision: integer` The revision at which the key was last created.
-   *   - `modRevision: integer` The revision of its last change.
-   *   - `version: integer` The number of writes since it was created; 1 for a new key.
-   *   - `lease?: string` The lease that the key is attached to, if any. The key is deleted when the lease ends.
-   *   - `sizeBytes: integer` The size of the values.
-   *   - `memoryBytes: integer` An estimate of the part of the quota that keys and values take, without their history.
-   *   - `timeMs?: integer` The time of the revision, in milliseconds since 1970; left out if it is not known.
-   *   - `preview: string` The beginning of the value as one line for people.
+   * @returns The fields of {@linkcode SizesAnswer}.
    */
   sizes(options?: OptionsOf<"sizes">): Promise<ResponseOf<"sizes">>;
 
@@ -184,10 +164,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { items, cursor } = await kv.listKeys({ prefix: "db/" });
    * ```
-   * @returns These fields:
-   * - `revision: integer` The revision of the store that the response reflects.
-   * - `items: KeyJson[]`
-   * - `cursor: string | null`
+   * @returns The fields of {@linkcode KeysAnswer}.
    */
   listKeys(
     options?: Omit<OptionsOf<"range">, "keysOnly" | "countOnly">,
@@ -201,14 +178,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { versions } = await kv.history({ key: "db/host" });
    * ```
-   * @returns These fields:
-   * - `revision: integer` The revision of the store that the response reflects.
-   * - `versions: object[]` The changes of this page, newest first.
-   *   - `timeMs?: integer` The time of the revision, in milliseconds since 1970; left out if it is not known.
-   *   - `revision: integer` The revision of the change.
-   *   - `kv: KeyValueJson | null` The entry that it wrote; null if it deleted the key.
-   * - `next: integer | null` The `revision` of the next page; null on the last.
-   * - `compactRevision: integer` The first readable revision, or 0 if all are readable.
+   * @returns The fields of {@linkcode HistoryAnswer}.
    */
   history(options: OptionsOf<"history">): Promise<ResponseOf<"history">>;
 
@@ -222,9 +192,7 @@ export interface Client extends Kv {
    * await kv.put("db/port", 5432);
    * const { revision } = await kv.revisionAt({ timeMs: Date.now() });
    * ```
-   * @returns These fields:
-   * - `revision: integer` The last revision that was written up to that time.
-   * - `timeMs: integer` That time, in milliseconds since 1970.
+   * @returns The fields of {@linkcode RevisionAtAnswer}.
    */
   revisionAt(options: OptionsOf<"revisionAt">): Promise<ResponseOf<"revisionAt">>;
 
@@ -308,9 +276,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { revision } = await kv.raiseRevision(2);
    * ```
-   * @returns These fields:
-   * - `revision: integer` The revision of the store that the response reflects.
-   * - `compactRevision: integer` The first revision that can still be read.
+   * @returns The fields of {@linkcode Compacted}.
    */
   raiseRevision(revision: number, options?: RequestOptions): Promise<ResponseOf<"raiseRevision">>;
 

@@ -1,12 +1,14 @@
 // The interface of the store, for a cluster and for a node in the same process alike.
 
 import type {
+  Compacted,
   DeleteAnswer,
+  Deleted,
   GetAnswer,
   Json,
+  LeaseTime,
   ListAnswer,
   PutAnswer,
-  ResponseOf,
 } from "@raftkv/core/api";
 import type { Claim, LockOptions } from "./lease/claim.ts";
 import type { Collection, CollectionOptions } from "./collection/collection.ts";
@@ -48,34 +50,6 @@ export interface Elected<T = Json> {
   readonly value: T;
   /** The leader's fencing token, which is greater than that of every earlier leader. */
   readonly token: number;
-}
-
-/** The remaining time of a lease, and its keys. */
-export interface LeaseTime extends Omit<ResponseOf<"leaseTimeToLive">, "revision"> {
-  /** The id of the lease, as accepted by {@linkcode Kv.adoptLease}. */
-  readonly lease: string;
-  /** Seconds until the lease expires, unless it is renewed. */
-  readonly ttl: number;
-  /** The lease's full time to live in seconds, which each renewal restores. */
-  readonly grantedTtl: number;
-  /** The keys that are attached to the lease, and are deleted when it ends. */
-  readonly keys: readonly string[];
-}
-
-/** The result of {@linkcode Kv.deleteRange}. */
-export interface Deleted extends Omit<ResponseOf<"deleteRange">, "prevKvs"> {
-  /** The number of deleted keys. */
-  readonly deleted: number;
-  /** The revision of the store that the response reflects. */
-  readonly revision: number;
-}
-
-/** The result of {@linkcode Kv.compact}. */
-export interface Compacted extends ResponseOf<"compact"> {
-  /** The revision of the store that the response reflects. */
-  readonly revision: number;
-  /** The first revision that can still be read. */
-  readonly compactRevision: number;
 }
 
 /**

@@ -40,7 +40,7 @@ export {
   whenCount,
   whenEvery,
 } from "./txn/compare.ts";
-export type { Compacted, Deleted, Elected, Found, Kv, LeaseTime, ListPage } from "./kv.ts";
+export type { Elected, Found, Kv, ListPage } from "./kv.ts";
 export { type Kept, parseRaw, rawJson, RawValue } from "./wire/raw_json.ts";
 export type { TokenSource } from "./connection/access_token.ts";
 export { connect } from "./kv_client.ts";
@@ -110,16 +110,21 @@ export type {
   ChangeJson,
   ChangesAnswer,
   ClusterStatusAnswer,
+  Compacted,
   DeleteAnswer,
+  Deleted,
   DiffAnswer,
   FailureCode,
   FolderAnswer,
   GetAnswer,
   HealthAnswer,
+  HistoryAnswer,
   Json,
+  KeysAnswer,
   KeyValueJson,
   LastChangeAnswer,
   LeaderAnswer,
+  LeaseTime,
   ListAnswer,
   MemberJson,
   MembersAnswer,
@@ -133,12 +138,14 @@ export type {
   Outcome,
   PutAnswer,
   ResponseOf,
+  RevisionAtAnswer,
   Right,
   Role,
   RoleBody,
   RoleJson,
   SamplesAnswer,
   SearchAnswer,
+  SizesAnswer,
   TakenSnapshotAnswer,
   TokenJson,
 } from "@raftkv/core/api";

@@ -1,6 +1,6 @@
 // `raftkv du`: lists folders with their sizes.
 
-import type { MemoryJson } from "@raftkv/core/api/memory";
+import type { MemoryJson } from "@raftkv/core/api";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";

@@ -1,11 +1,11 @@
 // The leases of a client: grants, adopts and reads them.
 
+import type { LeaseTime } from "@raftkv/core/api";
 import type { Discovery } from "../nodes/discovery.ts";
 import { callOf } from "../wire/operation.ts";
 import { isAuthFailure } from "../connection/access_token.ts";
 import { KvError, nullOnErrorCode } from "../kv_error.ts";
 import type { OnRetryWait } from "../request/reporter.ts";
-import type { LeaseTime } from "../kv.ts";
 import { type LeaseTerm, renewIfLocallyExpired, withStoreLostSignal } from "./keep_alive.ts";
 import { Lease, type LeaseContext } from "./lease.ts";
 import {

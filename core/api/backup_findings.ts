@@ -7,12 +7,11 @@ import {
   describeTarget,
   idsOf,
   isBackupOverdue,
-  type OtherBackupsJson,
   type TargetReport,
   type TargetStatus,
 } from "./backups.ts";
 import type { Finding } from "./finding.ts";
-import type { ClusterStatusAnswer } from "./json.ts";
+import type { ClusterStatusAnswer, OtherBackupsJson } from "./json.ts";
 import { describeFlagEnvAndOption } from "./setting_names.ts";
 
 /** Returns the findings about backups in the status of a cluster. */

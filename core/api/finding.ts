@@ -1,16 +1,9 @@
 // The type in which a health check reports a problem of the cluster.
 
-import type { TypeOf } from "./shape.ts";
+import type { Onset } from "./json.ts";
 
-/**
- * The time at which a problem began, or at which a node first noticed it.
- *
- * Fields:
- * - `timeMs: integer` The start time by the responding node's wall clock, in milliseconds since 1970.
- * - `ageMs: integer` The number of milliseconds that have passed since the start time.
- * - `isExact: boolean` Whether the problem began at `timeMs`. If false, the node only noticed it then.
- */
-export type Onset = TypeOf<"Onset">;
+/** Nodes and tools warn if two members' clocks differ by more than this many milliseconds. */
+export const CLOCK_SKEW_MS_MAX: number = 1_000;
 
 /** A problem that a health check found, which harms the cluster now or will later, and its remedy. */
 export interface Finding {

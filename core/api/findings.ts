@@ -7,8 +7,8 @@
 
 import { backupFindings } from "./backup_findings.ts";
 import { describeAge } from "./backups.ts";
-import type { Finding, Onset } from "./finding.ts";
-import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./json.ts";
+import { CLOCK_SKEW_MS_MAX, type Finding } from "./finding.ts";
+import type { ClusterStatusAnswer, HostJson, Onset } from "./json.ts";
 import { describeMemory } from "./memory.ts";
 import { ADD_SECRET_STEPS } from "./secret_advice.ts";
 import { describeFlagEnvAndOption } from "./setting_names.ts";

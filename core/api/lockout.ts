@@ -1,6 +1,6 @@
 // Predicts whether a change of tokens or roles leaves nobody who can manage access.
 
-import type { AuthAnswer, RoleJson, TokenJson } from "./access_json.ts";
+import type { AuthAnswer, RoleJson, TokenJson } from "./json.ts";
 
 /** The tokens and roles of a store. */
 export interface TokensAndRoles {

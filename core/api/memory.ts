@@ -1,24 +1,10 @@
 /**
- * The JSON in which a node describes the memory of its store.
+ * The words for the memory use of a store.
  *
  * @module
  */
 
-import type { TypeOf } from "./shape.ts";
-
-/** How much memory a store uses, and its memory quota. */
-export interface MemoryJson extends TypeOf<"Memory"> {
-  /** The memory that the store uses for keys, history, cached replies, leases, roles and tokens. */
-  readonly usedBytes: number;
-  /** The part of `usedBytes` that is history, which compaction can free. */
-  readonly historyBytes: number;
-  /** The part of `usedBytes` that leases use. */
-  readonly leaseBytes: number;
-  /** The quota in effect: the smallest of any member, ignoring learners that need a larger one. */
-  readonly quotaBytes: number;
-  /** `high` once usage without history reaches 80% of the quota; `full` if growth is refused. */
-  readonly level: "ok" | "high" | "full";
-}
+import type { MemoryJson } from "./json.ts";
 
 /** Formats a store's memory use for an operator, with advice if the store is full or nearly full. */
 export function describeMemory(

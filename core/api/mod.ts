@@ -14,53 +14,9 @@ export {
   FAILURES,
   type Outcome,
 } from "./failures.ts";
-export {
-  type AnswerHeader,
-  CLOCK_SKEW_MS_MAX,
-  type ClusterStatusAnswer,
-  type DeleteAnswer,
-  type EventJson,
-  type GetAnswer,
-  type HealthAnswer,
-  type HostJson,
-  type KeyJson,
-  type KeyValueJson,
-  type LeaderAnswer,
-  type ListAnswer,
-  type MemberJson,
-  type MembersAnswer,
-  type MembersBody,
-  type MemberUrlJson,
-  type MoveLeaderBody,
-  type NewMemberJson,
-  type NodeAnswer,
-  type NodeStatusJson,
-  type PutAnswer,
-  type PutBody,
-  type Role,
-  type SampleJson,
-  type SamplesAnswer,
-  type SessionAnswer,
-  type TakenSnapshotAnswer,
-} from "./json.ts";
-export type {
-  ChangeJson,
-  ChangesAnswer,
-  DiffAnswer,
-  FolderAnswer,
-  FolderJson,
-  SearchAnswer,
-} from "./browse_json.ts";
-export type {
-  AuthAnswer,
-  AuthorJson,
-  AuthSettings,
-  LastChangeAnswer,
-  NewTokenAnswer,
-  RoleBody,
-  RoleJson,
-  TokenJson,
-} from "./access_json.ts";
+export type * from "./json.ts";
+export type { Role } from "../raft/message.ts";
+export { CLOCK_SKEW_MS_MAX } from "./finding.ts";
 export {
   headerName,
   isSocketOperation,
@@ -100,14 +56,8 @@ export { faultOfAll } from "./deletion.ts";
 export { isLostInJson, typeNameOf } from "./json_values.ts";
 export { isRequestId } from "./request_id.ts";
 export { isDatabaseName } from "./database_name.ts";
-export { describeMemory, type MemoryJson } from "./memory.ts";
-export {
-  type BackupDirectoryJson,
-  type BackupsJson,
-  describeAge,
-  isBackupOverdue,
-  type OtherBackupsJson,
-} from "./backups.ts";
+export { describeMemory } from "./memory.ts";
+export { describeAge, isBackupOverdue } from "./backups.ts";
 export { ADD_SECRET_STEPS } from "./secret_advice.ts";
 export {
   causesLockout,

@@ -49,8 +49,7 @@
 //    because the client also checks the responses of nodes of the last release.
 // 2. Fill it in on the node: in server/operations/, or for `status` and `health` in
 //    server/service/reports/.
-// 3. Run `deno task build reference`, and then `deno task test:only tests/core/api_types_test.ts`.
-//    That test names each public type, such as `HostJson`, that must repeat the field.
+// 3. Run `deno task build reference`, which also writes it into the public types of json.ts.
 
 import { ACCESS_OPERATIONS, ACCESS_SHAPES, type Right } from "./operations/access.ts";
 import { CLUSTER_OPERATIONS, CLUSTER_SHAPES } from "./operations/cluster.ts";

@@ -1,7 +1,7 @@
 // Divides the memory quota between live data and history. As live data grows, the history's share
 // shrinks, down to a reserve that keeps watches working.
 
-import type { MemoryJson } from "../../api/memory.ts";
+import type { MemoryJson } from "../../api/json.ts";
 import { type MemoryUsage, usedBytesOf } from "./usage.ts";
 
 /** The smallest and the largest fraction of the quota that is allowed for history. */
