@@ -11,7 +11,7 @@ import type { KvChange, KvKey, KvWatchPrefixOptions } from "./deno_kv.ts";
 import { decodeEntry, decodeKeyAndVersionstamp } from "./entry.ts";
 import { encodeKey } from "./key_codec.ts";
 import { type Bounds, rangeUnderPrefix } from "./key_range.ts";
-import { isTransient } from "./queue/alarm.ts";
+import { isTransient } from "./queue/error_kinds.ts";
 import { isHiddenIn, QUEUE_RANGE } from "./queue/layout.ts";
 import { checkLimit, invalidRequestError, KV_LIMITS } from "./refusal.ts";
 import { streamOf } from "./watch_stream.ts";

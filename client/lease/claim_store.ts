@@ -12,7 +12,7 @@ import { ClaimWatches } from "./claim_watches.ts";
 import type { LeaseTerm } from "./keep_alive.ts";
 import type { LeaseContext } from "./lease.ts";
 import type { Leases } from "./leases.ts";
-import type { LeasesToRevokeOnClose } from "./places.ts";
+import type { LeasesToRevokeOnClose } from "./leases_to_revoke.ts";
 
 /** The parts of a client that a {@linkcode ClaimStore} uses. */
 interface ClaimStoreContext {

@@ -12,7 +12,7 @@ import { watchWithReconnects } from "../watch/watcher.ts";
 import { KeepAlive, withStoreLostSignal } from "./keep_alive.ts";
 import type { Leases } from "./leases.ts";
 import { CLEANUP_REVOKE_TIMEOUT_MS } from "./mutex.ts";
-import type { LeasesToRevokeOnClose } from "./places.ts";
+import type { LeasesToRevokeOnClose } from "./leases_to_revoke.ts";
 import { RegisteredValues } from "./registered_values.ts";
 import { checkOptionNames, type OptionNames } from "../option_names.ts";
 

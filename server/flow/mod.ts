@@ -50,7 +50,7 @@
 // `take` overdraws, and `release` gives back.
 
 export { Admission, type Admit } from "./admission.ts";
-export { EventLoopYielder } from "./yield_timer.ts";
+export { EventLoopYielder } from "./event_loop_yielder.ts";
 export { BUDGET_WAIT_MS_MAX, ByteBudget, type Reservation } from "./byte_budget.ts";
 export { type QueueWaitTimes, shouldShedFromStandingQueue } from "./deadline.ts";
 export { fairnessKeyOf } from "./fair_queue.ts";

@@ -17,14 +17,13 @@ import {
 import type { ListenerConnection } from "../connection.ts";
 import type { Database } from "../database.ts";
 import type { KvCronOptions, KvCronRun, KvDelivery } from "../deno_kv.ts";
+import { isQuotaExceeded, isTransient } from "../queue/error_kinds.ts";
 import {
   callWhenAborted,
   CONSUMER_RETRY_PAUSE_MS,
   InterruptibleSleep,
-  isQuotaExceeded,
-  isTransient,
   SLEEP_MS_MAX,
-} from "../queue/alarm.ts";
+} from "../queue/interruptible_sleep.ts";
 import { checkName, parseEnqueueArguments } from "../queue/arguments.ts";
 import { Consumer } from "../queue/consumer.ts";
 import {

@@ -7,14 +7,13 @@ import { backoffMs } from "@raftkv/client/kv-connect";
 import type { ListenerConnection } from "../connection.ts";
 import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
 import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
+import { isQuotaExceeded, isTransient } from "./error_kinds.ts";
 import {
   callWhenAborted,
   CONSUMER_RETRY_PAUSE_MS,
   InterruptibleSleep,
-  isQuotaExceeded,
-  isTransient,
   SLEEP_MS_MAX,
-} from "./alarm.ts";
+} from "./interruptible_sleep.ts";
 import { mustRunAlone } from "./attempts.ts";
 import { claimMessages } from "./claiming.ts";
 import { DeliveryRunner } from "./deliveries.ts";

@@ -2,7 +2,7 @@
 
 import type { ListenerConnection } from "../connection.ts";
 import { KV_LIMITS } from "../refusal.ts";
-import { InterruptibleSleep } from "./alarm.ts";
+import { InterruptibleSleep } from "./interruptible_sleep.ts";
 import { type Claim, HeldClaim } from "./held_claim.ts";
 import { queueEntriesIn } from "./layout.ts";
 import type { Outbox } from "./outbox.ts";

@@ -14,7 +14,7 @@ import {
 import { formatTimeKeyPart, type IdRecord } from "@raftkv/core/queues";
 import type { Connection } from "../connection.ts";
 import { checkLimit, KV_LIMITS } from "../refusal.ts";
-import { sleepUnlessAborted } from "./alarm.ts";
+import { sleepUnlessAborted } from "./interruptible_sleep.ts";
 import {
   queueEntriesIn,
   type QueueEntry,

@@ -8,7 +8,8 @@ import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { ListenerConnection } from "../connection.ts";
 import { KV_LIMITS } from "../refusal.ts";
-import { isTransient, sleepUnlessAborted } from "./alarm.ts";
+import { isTransient } from "./error_kinds.ts";
+import { sleepUnlessAborted } from "./interruptible_sleep.ts";
 
 /** Mutations that are applied together. Applying them twice must do no harm. */
 export interface QueueChange {

@@ -1,7 +1,7 @@
 // The jobs of all listeners in a process, so that a message that may be what kills it can run alone.
 
 import type { Timers } from "@raftkv/client";
-import { callWhenAborted } from "./alarm.ts";
+import { callWhenAborted } from "./interruptible_sleep.ts";
 
 /**
  * How long a message that must run alone waits for other jobs, and how long they then wait for it. A job

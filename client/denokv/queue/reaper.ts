@@ -7,7 +7,8 @@
 
 import type { ListenerConnection } from "../connection.ts";
 import { KV_LIMITS } from "../refusal.ts";
-import { InterruptibleSleep, isQuotaExceeded, isTransient } from "./alarm.ts";
+import { isQuotaExceeded, isTransient } from "./error_kinds.ts";
+import { InterruptibleSleep } from "./interruptible_sleep.ts";
 import type { AttemptResult } from "./attempts.ts";
 import {
   decodeLeaseTerms,

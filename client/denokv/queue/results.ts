@@ -6,7 +6,7 @@ import { formatTimeKeyPart, type IdRecord, type LastRun } from "@raftkv/core/que
 import type { ListenerConnection } from "../connection.ts";
 import { encodeKey } from "../key_codec.ts";
 import { encodeValue } from "../value_codec.ts";
-import { isQuotaExceeded, isTransient } from "./alarm.ts";
+import { isQuotaExceeded, isTransient } from "./error_kinds.ts";
 import { type AttemptResult, sequelOf } from "./attempts.ts";
 import {
   decodeMessageOrMarkUnreadable,

@@ -5,7 +5,7 @@ import { claim } from "../../../client/lease/mutex.ts";
 import { EndpointPicker } from "../../../client/nodes/endpoint_picker.ts";
 import { systemTimers } from "../../../client/time/timers.ts";
 import { watchWithReconnects } from "../../../client/watch/watcher.ts";
-import { LeasesToRevokeOnClose } from "../../../client/lease/places.ts";
+import { LeasesToRevokeOnClose } from "../../../client/lease/leases_to_revoke.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 const failed = (code: "timeout" | "compacted" | "invalid_key") =>

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { connect, type Kv, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import type { NodeEvent } from "@raftkv/server";
-import { EMBEDDED_BUSY_MS_MAX, EventLoopYielder } from "../../../server/flow/yield_timer.ts";
+import { EMBEDDED_BUSY_MS_MAX, EventLoopYielder } from "../../../server/flow/event_loop_yielder.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 

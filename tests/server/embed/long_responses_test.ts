@@ -4,7 +4,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { EMBEDDED_BUSY_MS_MAX } from "../../../server/flow/yield_timer.ts";
+import { EMBEDDED_BUSY_MS_MAX } from "../../../server/flow/event_loop_yielder.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 const PATIENT = { timeoutMs: 60_000 };

@@ -1,6 +1,6 @@
-// The interruptible sleep of a queue consumer, and the errors after which it retries.
+// The interruptible sleep of a queue consumer.
 
-import { KvError, type Timers } from "@raftkv/client";
+import type { Timers } from "@raftkv/client";
 import { onAbort } from "@raftkv/client/kv-connect";
 
 /**
@@ -55,16 +55,6 @@ export function sleepUnlessAborted(
 
 /** The longest sleep until a time. A clock may be corrected meanwhile, or the machine suspended. */
 export const SLEEP_MS_MAX = 60_000;
-
-/** Whether an error is transient, so that the request may succeed once the outage is over. */
-export function isTransient(error: unknown): boolean {
-  return error instanceof KvError && (error.retryable || error.code === "session_expired");
-}
-
-/** Whether the store has refused a write because it has reached its quota. */
-export function isQuotaExceeded(error: unknown): boolean {
-  return error instanceof KvError && error.code === "quota_exceeded";
-}
 
 /** Calls back once a signal is aborted, unless the returned function is called before. */
 export function callWhenAborted(signal: AbortSignal | undefined, callback: () => void): () => void {
