@@ -1,4 +1,4 @@
-# Looks for failures that no change causes: with new seeds, mutants, lasting states, a newer Deno
+# Looks for failures that no change causes: with new seeds, mutants, leaks, a newer Deno
 # and the real @std.
 name: Nightly
 
@@ -39,7 +39,7 @@ jobs:
         with: { deno-version: "${{ env.DENO_VERSION }}" }
       - run: deno task stress mutants --tenth today
 
-  lasting:
+  leaks:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
@@ -47,7 +47,7 @@ jobs:
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }
-      - run: sudo env "PATH=$PATH" deno task stress lasting --repetitions 300
+      - run: sudo env "PATH=$PATH" deno task stress leaks --repetitions 300
 
   newest-deno:
     runs-on: ubuntu-24.04

@@ -1,4 +1,4 @@
-// The guides and examples in a project that links the clone. tests/long has the other ways to install.
+// The guides and examples in a project that links the clone. tests/before_release has the other ways to install.
 
 import { Project } from "../support/harness/install/project.ts";
 import { BEFORE_RELEASE, needs } from "../support/needs.ts";

@@ -10,7 +10,7 @@ import { BrowserPage } from "../process/browser_page.ts";
 import { needs } from "../support/needs.ts";
 import { heavy } from "../support/heavy.ts";
 
-/** The project that has the examples: the repository, unless `tests/long/outside_test.ts` names one. */
+/** The project that has the examples: the repository, unless `tests/before_release/outside_test.ts` names one. */
 const PROJECT: { readonly path: string; readonly env?: Readonly<Record<string, string>> } =
   JSON.parse(Deno.env.get("EXAMPLES_PROJECT") ?? "null") ?? { path: CHECKOUT };
 

@@ -40,10 +40,10 @@ export function checkJobs({ ok, system }: Selection): Job[] {
     .map(([name, [, command]]) => ({ name: `check ${name}`, args: command.split(" ") }));
 }
 
-/** Returns jobs that run each test file of the tree once, except those of `tests/long`. */
+/** Returns jobs that run each test file of the tree once, except those of `tests/before_release`. */
 export function testJobs(tree: Tree, { test, ok, system }: Selection): Job[] {
   const selected = new Map(
-    [...tree].filter(([path]) => /^tests\/(?!long\/).*_test\.tsx?$/.test(path)),
+    [...tree].filter(([path]) => /^tests\/(?!before_release\/).*_test\.tsx?$/.test(path)),
   );
   const filter = test || ok ? [] : ["--filter", SYSTEM_TAG];
   const isQuick = !ok && !system;

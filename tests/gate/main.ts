@@ -42,7 +42,7 @@ const timesFile = timesFileOf(selection);
 }
 // These tests need idle cores.
 if (has("test:endurance")) {
-  for (const name of ["endurance", "lasting"] as const) {
+  for (const name of ["endurance", "leaks"] as const) {
     await runner.run([{ name, args: SUBTASKS.stress[name][1].split(" ") }]);
   }
 }

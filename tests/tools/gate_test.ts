@@ -65,7 +65,7 @@ const SYSTEM = { test: false, ok: false, system: true };
 
 Deno.test("each test file is assigned to exactly one job, and each static check to exactly one task", () => {
   const files = Array.from({ length: 50 }, (_, n) => `tests/${n % 2 ? "sim" : "a/b"}/${n}_test.ts`);
-  const paths = [...files, "tests/long/a_test.ts", "tests/a/b/c.ts"];
+  const paths = [...files, "tests/before_release/a_test.ts", "tests/a/b/c.ts"];
   const tree = new Map(paths.map((path) => [path, ""]))
     .set("tests/sim/1_test.ts", 'import { slow } from "../support/needs.ts";')
     .set("tests/sim/3_test.ts", 'Deno.test("[system] a", OPTIONS_OF_ANOTHER_FILE, run);');
@@ -211,10 +211,10 @@ Deno.test("a job fails if a system test lacks the prefix by which its task selec
   assertEquals((await summaryWith("a")).at(-1), "0 passed, 1 failed");
 });
 
-Deno.test("deno test -P enables Deno KV, and runs tests/long and tests/runtime only when they are named", async () => {
+Deno.test("deno test -P enables Deno KV, and runs tests/before_release and tests/runtime only when they are named", async () => {
   using copy = new TemporaryDirectory();
   copy.write("deno.json", JSON.stringify({ test: project.test, unstable: project.unstable }));
-  for (const folder of ["core", "long", "runtime"]) {
+  for (const folder of ["core", "before_release", "runtime"]) {
     Deno.mkdirSync(`${copy.path}/tests/${folder}`, { recursive: true });
     copy.write(
       `tests/${folder}/a_test.js`,
@@ -226,7 +226,10 @@ Deno.test("deno test -P enables Deno KV, and runs tests/long and tests/runtime o
     return Array.from(stdout.matchAll(/^(\w+) \.\.\. ok/gm), ([, name]) => name);
   };
   assertEquals(await passed(), ["core"]);
-  assertEquals(await passed("tests/long", "tests/runtime"), ["long", "runtime"]);
+  assertEquals(await passed("tests/before_release", "tests/runtime"), [
+    "before_release",
+    "runtime",
+  ]);
 });
 
 Deno.test("a warning of the linter fails its check", async () => {

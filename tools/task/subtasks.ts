@@ -42,9 +42,9 @@ export const SUBTASKS = {
   },
   stress: {
     endurance: ["Use every interface at once under faults", "run -A tests/endurance/stress.ts"],
-    lasting: [
+    leaks: [
       "Count resources while faults last: --repetitions 300 --only down,frozen",
-      "test -P --env-file=tests/system.env tests/lasting/stress.ts --",
+      "test -P --env-file=tests/system.env tests/leaks/stress.ts --",
     ],
     kill: ["Kill nodes while clients write", "run -A tests/process/stress_kill.ts"],
     locks: ["Kill lock holders, leaders and clusters", "run -A tests/process/stress_locks.ts"],
@@ -73,9 +73,9 @@ export const SUBTASKS = {
       "Follow the README with Deno for Windows, under Wine: --wine FOLDER --no-tests",
       "test -P tests/windows/stress.ts --",
     ],
-    long: [
-      "Run tests/long: more kills, seeds and installs",
-      "test -P --env-file=tests/system.env tests/long",
+    "before-release": [
+      "Run what is too long for the gate: more kills, seeds and installs",
+      "test -P --env-file=tests/system.env tests/before_release",
     ],
   },
   bench: {

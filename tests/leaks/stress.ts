@@ -1,4 +1,4 @@
-// Checks that a state that lasts costs a constant: `deno task stress lasting`.
+// Checks that a state that lasts costs a constant: `deno task stress leaks`.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { runOrThrow } from "../../tools/run.ts";
