@@ -1,8 +1,7 @@
 // Data directories and backups of a program's own state machine, written by earlier releases and opened
-// by today's code. `deno task record machine COMMIT FOLDER` wrote each set, and its files never change.
+// by today's code. `deno task record machine COMMIT ARCHIVE` wrote each set, and its files never change.
 // `write_golden_machine.ts` says how the three members differ.
 
-import { fileURLToPath } from "node:url";
 import { assertEquals, assertGreater, assertMatch, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { CommandRefused, type OpenOptions, RaftKV } from "@raftkv/embed";
@@ -11,16 +10,14 @@ import { raftkv } from "../cli/fake_surroundings.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { heavy } from "../support/heavy.ts";
+import { GoldenArchive } from "./golden_archive.ts";
 import {
-  GOLDEN,
   MACHINE_MEMBERS,
   MACHINE_PORT,
   MACHINE_SECRET,
   MACHINE_SETS,
   machineOptionsOf,
   reservePorts,
-  unpack,
-  unpackFile,
 } from "./golden_set.ts";
 import { assertVersionWithOneDown, untilLatestVersion } from "./golden_versions.ts";
 import { journalOf, lineOf, type Receipt } from "./journal.ts";
@@ -33,7 +30,7 @@ type Member = Awaited<ReturnType<Journal["start"]>>;
 /** The members of a set, and the state that they must have. */
 class Journal extends AsyncDisposableStack {
   readonly root = this.use(new TemporaryDirectory()).path;
-  readonly set: string;
+  readonly set: GoldenArchive;
   /** The recorded state, and the commands since. */
   readonly lines: unknown[];
   readonly #versions: readonly number[];
@@ -41,8 +38,8 @@ class Journal extends AsyncDisposableStack {
 
   constructor(commit: string) {
     super();
-    this.set = fileURLToPath(new URL(`machine/${commit}`, GOLDEN));
-    const receipts: Receipt[] = Deno.readTextFileSync(`${this.set}/receipts.ndjson`).trimEnd()
+    this.set = new GoldenArchive(`machine/${commit}`);
+    const receipts: Receipt[] = this.set.text("receipts.ndjson")!.trimEnd()
       .split("\n").map((line) => JSON.parse(line));
     assertGreater(receipts.length, 10);
     this.lines = receipts.map(lineOf);
@@ -53,7 +50,7 @@ class Journal extends AsyncDisposableStack {
   /** Unpacks the directories, and reserves their ports. */
   async unpackMembers(): Promise<void> {
     this.use(await reservePorts(MACHINE_PORT));
-    for (const id of MEMBERS) await unpack(`${this.set}/${id}`, `${this.root}/${id}`);
+    for (const id of MEMBERS) await this.set.unpack(id, `${this.root}/${id}`);
   }
 
   async start(id: string, options: OpenOptions = machineOptionsOf(id, this.root)) {
@@ -164,7 +161,7 @@ for (const [commit, clusterVersion] of Object.entries(MACHINE_SETS)) {
     `${commit}: the backup of a custom state machine restores with the recorded state`,
     async () => {
       await using journal = new Journal(commit);
-      await unpackFile(`${journal.set}/backup.gz`, `${journal.root}/backup`);
+      await Deno.writeFile(`${journal.root}/backup`, journal.set.bytes("backup")!);
       await journal.assertServing([await journal.restore(`${journal.root}/backup`)]);
     },
   );

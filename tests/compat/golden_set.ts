@@ -1,12 +1,8 @@
 // Files written by a release: the data directories of three members, a backup, and responses of the
-// nodes. The files are compressed, because the log is preallocated with zeros. `LOCK` and `reserve`
-// are left out: a node creates them anew, and they hold no data.
+// nodes. Each set is one archive (golden_archive.ts).
 
 import type { OpenOptions } from "@raftkv/embed";
 import { until } from "../support/harness/until.ts";
-
-/** Directory of the sets, with one folder for each version of the state, and `machine`. */
-export const GOLDEN: URL = new URL("../storage/golden/", import.meta.url);
 
 /**
  * The sets of the key-value store. One that has the name of a commit was written by it. Of the others,
@@ -82,54 +78,4 @@ export function machineOptionsOf(id: string, root: string): OpenOptions {
 /** Listens on the port that owns those of a set. Waits for it, since another checkout may run the same test. */
 export function reservePorts(port: number): Promise<Deno.Listener> {
   return until("the members' ports to be free", () => Deno.listen({ hostname: "127.0.0.1", port }));
-}
-
-const EMPTY: ReadonlySet<string> = new Set(["LOCK", "reserve"]);
-
-/** Writes the files of a directory, compressed, into another. */
-export async function pack(from: string, to: string): Promise<void> {
-  await Deno.mkdir(to, { recursive: true });
-  for await (const { name } of Deno.readDir(from)) {
-    if (!EMPTY.has(name)) await packFile(`${from}/${name}`, `${to}/${name}.gz`);
-  }
-}
-
-/** Writes the backup of a running node, compressed. */
-export async function packBackup(
-  url: string,
-  { headers, to }: { readonly headers: Readonly<Record<string, string>>; readonly to: string },
-): Promise<void> {
-  const response = await fetch(`${url}/v1/snapshot`, { headers });
-  if (!response.ok) throw new Error(`Cannot save a backup: ${await response.text()}`);
-  const compressed = response.body!.pipeThrough(new CompressionStream("gzip"));
-  await Deno.writeFile(to, compressed, { createNew: true });
-}
-
-async function packFile(from: string, to: string): Promise<void> {
-  await copy(from, { to, through: new CompressionStream("gzip") });
-}
-
-/** Restores a directory that {@linkcode pack} wrote. */
-export async function unpack(from: string, to: string): Promise<void> {
-  await Deno.mkdir(to, { recursive: true, mode: 0o700 });
-  for await (const { name } of Deno.readDir(from)) {
-    await unpackFile(`${from}/${name}`, `${to}/${name.replace(/\.gz$/, "")}`);
-  }
-}
-
-/** Restores a compressed file. */
-export async function unpackFile(from: string, to: string): Promise<void> {
-  await copy(from, { to, through: new DecompressionStream("gzip") });
-}
-
-async function copy(
-  from: string,
-  { to, through }: {
-    readonly to: string;
-    readonly through: TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>;
-  },
-): Promise<void> {
-  using source = await Deno.open(from);
-  const target = await Deno.open(to, { write: true, createNew: true, mode: 0o600 });
-  await source.readable.pipeThrough(through).pipeTo(target.writable);
 }

@@ -2,11 +2,9 @@
 // code and compared with the responses recorded then. A failure means that existing clusters cannot
 // upgrade.
 //
-// `deno task record files COMMIT FOLDER` wrote each set, and its files never change. A release that writes
-// another format adds a folder of its own, and its name to `GOLDEN_SETS`.
+// `deno task record files COMMIT ARCHIVE` wrote each set, and its files never change. A release that writes
+// another format adds an archive of its own, and its name to `GOLDEN_SETS`.
 
-import { existsSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";
 import { ServedNode } from "../support/harness/processes/served_node.ts";
@@ -14,17 +12,10 @@ import { type Flags, InProcessCluster } from "../support/harness/in_process_clus
 import { Ports } from "../support/harness/ports.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { until } from "../support/harness/until.ts";
+import { GoldenArchive } from "./golden_archive.ts";
 import { assertDatabase } from "./golden_database.ts";
 import { assertVersionWithOneDown, untilLatestVersion } from "./golden_versions.ts";
-import {
-  GOLDEN,
-  GOLDEN_PORTS,
-  GOLDEN_SETS,
-  MACHINE_SETS,
-  reservePorts,
-  unpack,
-  unpackFile,
-} from "./golden_set.ts";
+import { GOLDEN_PORTS, GOLDEN_SETS, MACHINE_SETS, reservePorts } from "./golden_set.ts";
 import { ask, assertAsNoted, type Noted, readNoted } from "./noted.ts";
 import { LAST_RELEASE, LAST_RELEASE_CLUSTER_VERSION } from "./release.ts";
 import { BEFORE_RELEASE, needs, slow } from "../support/needs.ts";
@@ -45,7 +36,7 @@ Deno.test("the last release has recorded files of the store and of a custom stat
 });
 
 for (const format of GOLDEN_SETS) {
-  const set = new URL(`${format}/`, GOLDEN);
+  const set = new GoldenArchive(format);
   const isLast = format === GOLDEN_SETS.at(-1);
   const options = isLast ? heavy : slow;
   // A process takes longer to start than a set to check. Before a release, each set gets processes.
@@ -60,7 +51,7 @@ for (const format of GOLDEN_SETS) {
       await using nodes = new Nodes({ isInProcess });
       const majority = [await nodes.startFrom(set, "n2"), await nodes.startFrom(set, "n4")];
       await assertAllThere(majority, { set, isNoted: () => true });
-      await using client = await clientOf(majority[0]!, set);
+      await using client = clientOf(majority[0]!, set);
       await client.put("further", 1);
       await assertVersionWithOneDown(client, parseInt(format.slice("v".length)));
       await client.delete("further");
@@ -92,7 +83,7 @@ for (const format of GOLDEN_SETS) {
       using ports = new Ports();
       await using nodes = new Nodes({ isInProcess });
       const backup = `${nodes.directory}/backup`;
-      await unpackFile(fileURLToPath(new URL("backup.gz", set)), backup);
+      await Deno.writeFile(backup, set.bytes("backup")!);
       // The number of members does not depend on the format.
       const count = format === GOLDEN_SETS[0] ? 3 : 1;
       const urls = ports.numbers.slice(0, count).map((port) => `http://127.0.0.1:${port}`);
@@ -151,8 +142,8 @@ class Nodes implements AsyncDisposable {
   }
 
   /** Starts a member of a set from its recorded directory. */
-  async startFrom(set: URL, id: string): Promise<Started> {
-    await unpack(fileURLToPath(new URL(id, set)), this.#site.path(id));
+  async startFrom(set: GoldenArchive, id: string): Promise<Started> {
+    await set.unpack(id, this.#site.path(id));
     return await this.start(id, { url: `http://127.0.0.1:${GOLDEN_PORTS[Number(id.slice(1))]}` });
   }
 
@@ -165,27 +156,27 @@ class Nodes implements AsyncDisposable {
 }
 
 /** Returns the root token of a set. The first release had none. */
-async function accessTo(set: URL): Promise<{ readonly token?: string }> {
-  const file = new URL("token.txt", set);
-  return existsSync(file) ? { token: await Deno.readTextFile(file) } : {};
+function accessTo(set: GoldenArchive): { readonly token?: string } {
+  const token = set.text("token.txt");
+  return token === undefined ? {} : { token };
 }
 
-async function clientOf({ url }: Started, set: URL): Promise<Kv> {
-  return connect({ endpoints: [url], discover: false, timeoutMs: 60_000, ...await accessTo(set) });
+function clientOf({ url }: Started, set: GoldenArchive): Kv {
+  return connect({ endpoints: [url], discover: false, timeoutMs: 60_000, ...accessTo(set) });
 }
 
 /** Asks every node what was asked when the set was written. */
 async function assertAllThere(
   all: readonly Started[],
   { set, isNoted, passing = [] }: {
-    readonly set: URL;
+    readonly set: GoldenArchive;
     readonly isNoted: (noted: Noted) => boolean;
     readonly passing?: readonly string[];
   },
 ): Promise<void> {
-  const noted = readNoted(await Deno.readTextFile(new URL("noted.ndjson", set))).filter(isNoted);
+  const noted = readNoted(set.text("noted.ndjson")!).filter(isNoted);
   assertGreater(noted.length, 5);
-  const access = await accessTo(set);
+  const access = accessTo(set);
   for (const { url } of all) {
     await using client = connect({ endpoints: [url], discover: false, ...access });
     await until("a leader", () => client.leader());
@@ -197,10 +188,10 @@ async function assertAllThere(
 /**
  * Checks that the holder of the lock still holds it, and that the next one gets a greater token.
  */
-async function assertLockHeld(all: readonly Started[], set: URL): Promise<void> {
-  await using client = connect({ endpoints: all.map(({ url }) => url), ...await accessTo(set) });
+async function assertLockHeld(all: readonly Started[], set: GoldenArchive): Promise<void> {
+  await using client = connect({ endpoints: all.map(({ url }) => url), ...accessTo(set) });
   const held: { readonly key: string; readonly token: number } = JSON.parse(
-    await Deno.readTextFile(new URL("lock.ndjson", set)),
+    set.text("lock.ndjson")!,
   );
   const next = client.lock("invoices");
   // Reports the first error, not the closed client that follows from it.
@@ -217,11 +208,11 @@ async function assertLockHeld(all: readonly Started[], set: URL): Promise<void> 
 }
 
 /** Checks that all members reach the latest version, accept writes, and have the same contents. */
-async function assertEqualAndServing(all: readonly Started[], set: URL): Promise<void> {
-  await using client = await clientOf(all[0]!, set);
+async function assertEqualAndServing(all: readonly Started[], set: GoldenArchive): Promise<void> {
+  await using client = clientOf(all[0]!, set);
   await untilLatestVersion(client);
   await assertLockHeld(all, set);
-  const { token } = await accessTo(set);
+  const { token } = accessTo(set);
   const headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
   const { json } = await ask(all[0]!.url, { path: "/cluster/comparison?timeout=60s", headers });
   const { sides = [] }: { sides?: { members: string[] }[] } = JSON.parse(json);

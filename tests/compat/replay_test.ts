@@ -1,25 +1,24 @@
 // The logs of earlier releases, applied by today's state machine. The backup of each golden set has the
 // state that its release computed, with the hash of all results.
 
-import { fileURLToPath } from "node:url";
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { openStore, readIdentity } from "@raftkv/storage";
 import { BackupReader } from "@raftkv/storage/backup";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { joined, restored, snapshotBytes } from "../core/kv/apply.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
-import { GOLDEN, GOLDEN_SETS, unpack, unpackFile } from "./golden_set.ts";
+import { GoldenArchive } from "./golden_archive.ts";
+import { GOLDEN_SETS } from "./golden_set.ts";
 
 for (const name of GOLDEN_SETS) {
   Deno.test(`${name}: replaying an earlier release's log gives the recorded state, with or without a snapshot`, async () => {
     using directory = new TemporaryDirectory();
-    const set = fileURLToPath(new URL(name, GOLDEN));
-    const [dataDir, backup] = [`${directory.path}/n2`, `${directory.path}/backup`];
-    await unpack(`${set}/n2`, dataDir);
-    await unpackFile(`${set}/backup.gz`, backup);
+    const set = new GoldenArchive(name);
+    const dataDir = `${directory.path}/n2`;
+    await set.unpack("n2", dataDir);
     const slices: Uint8Array[] = [];
-    const reader = new BackupReader(backup, (slice) => slices.push(slice));
-    reader.push(await Deno.readFile(backup));
+    const reader = new BackupReader("backup", (slice) => slices.push(slice));
+    reader.push(set.bytes("backup")!);
     const { last } = reader.finish().header.point;
 
     const store = await openStore(dataDir, (await readIdentity(dataDir))!);

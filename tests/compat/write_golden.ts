@@ -1,5 +1,5 @@
-// Writes a golden set: `deno task record files COMMIT FOLDER`. To be run once for each format that a
-// release writes, with that release, into a folder of its own in `tests/storage/golden`.
+// Writes a golden set: `deno task record files COMMIT ARCHIVE`. To be run once for each format that a
+// release writes, with that release, into an archive of its own in `tests/storage/golden`.
 //
 // Three members live through puts, deletes, leases, sessions, a compaction, snapshots and the
 // replacement of a member. One is killed before the end, so that its log is torn off and behind.
@@ -7,21 +7,23 @@
 // that snapshot has cached replies of more than a megabyte. With `--etcd`, the set also has the commands of
 // etcd's API.
 
+import { basename, dirname } from "node:path";
 import { assertEquals } from "@std/assert";
 import type { openKv } from "@raftkv/denokv";
 import { Program } from "../support/harness/program.ts";
 import { ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
-import { GOLDEN_PORTS, pack, packBackup } from "./golden_set.ts";
+import { GoldenArchiveWriter } from "./golden_archive.ts";
+import { GOLDEN_PORTS } from "./golden_set.ts";
 import { ask, note, type Question } from "./noted.ts";
 import { ODD_KEYS, VALUES } from "./odd_content.ts";
 import { fillDatabase, TEN_YEARS_MS } from "./golden_database.ts";
 import { fillThroughEtcd } from "./golden_etcd.ts";
 import { importBundled, unpackRelease } from "./release.ts";
 
-const [commit = "", folder = ""] = Deno.args;
-if (folder === "") {
-  console.error("Usage: deno task record files COMMIT FOLDER [--large-replies] [--etcd]");
+const [commit = "", path = ""] = Deno.args;
+if (path === "") {
+  console.error("Usage: deno task record files COMMIT ARCHIVE [--large-replies] [--etcd]");
   Deno.exit(2);
 }
 
@@ -34,7 +36,8 @@ const ROUNDS = 12;
 /** The first revision kept by the compaction. */
 const COMPACTED = 150;
 
-await Deno.mkdir(folder, { recursive: true });
+await Deno.mkdir(dirname(path), { recursive: true });
+const archive = new GoldenArchiveWriter();
 const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
 const main = unpackRelease(commit, `${directory}/release`);
 // A cluster with tokens needs a secret, which is not part of its files.
@@ -128,7 +131,7 @@ async function writeAll(): Promise<void> {
 async function writeWithTokens(): Promise<void> {
   const root = () => post("/v1/tokens", { name: "root", roles: ["root"] });
   const token = String((await until("all members to be connected", root))["token"]);
-  await Deno.writeTextFile(`${folder}/token.txt`, token);
+  archive.addText("token.txt", token);
   authorization = { Authorization: `Bearer ${token}` };
   await post("/v1/auth", { enabled: true, audit: true });
   const then: { openKv: typeof openKv } = await importBundled(main, "client/denokv/mod.ts");
@@ -192,7 +195,7 @@ async function lockAndDie(name: string): Promise<void> {
     if (holder.hasEnded) throw new Error(holder.stderr);
     return holder.stdout.endsWith("\n") && holder.stdout;
   });
-  await Deno.writeTextFile(`${folder}/lock.ndjson`, held);
+  archive.addText("lock.ndjson", held);
 }
 
 /**
@@ -236,13 +239,14 @@ async function noteAll(): Promise<void> {
   for (const question of [...paths.map((path) => ({ path })), ...repeated, ...accessQuestions]) {
     lines += await note(SECOND, authorized(question));
   }
-  await Deno.writeTextFile(`${folder}/noted.ndjson`, lines);
+  archive.addText("noted.ndjson", lines);
 }
 
 async function packAll(): Promise<void> {
-  await packBackup(SECOND, { headers: authorization, to: `${folder}/backup.gz` });
+  await archive.addBackup(SECOND, authorization);
   await Promise.all([second.stop(), fourth.stop()]);
   for (const { dataDir } of [first, second, fourth]) {
-    await pack(dataDir, `${folder}/${dataDir.slice(directory.length + 1)}`);
+    await archive.addDirectory(basename(dataDir), dataDir);
   }
+  await archive.save(path);
 }

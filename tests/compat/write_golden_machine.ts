@@ -1,4 +1,4 @@
-// Writes a golden set of a program's own state machine: `deno task record machine COMMIT FOLDER`.
+// Writes a golden set of a program's own state machine: `deno task record machine COMMIT ARCHIVE`.
 //
 // Three members run `journal.ts`, and each stage has accepted and refused commands. The first stage runs
 // with two members. Then the third connects, and the program changes to its version 2. The members end
@@ -9,29 +9,26 @@
 // - n2 has a snapshot, and two stages in the log after it. It is killed at the end.
 // - n3 stops cleanly. That saves a snapshot of the last state.
 
+import { dirname } from "node:path";
 import { assertEquals } from "@std/assert";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
-import {
-  MACHINE_MEMBERS,
-  MACHINE_SECRET,
-  machineOptionsOf,
-  pack,
-  packBackup,
-} from "./golden_set.ts";
+import { MACHINE_MEMBERS, MACHINE_SECRET, machineOptionsOf } from "./golden_set.ts";
 import type { JournalCommand, Receipt } from "./journal.ts";
 import { installJournal, JournalProcess } from "./journal_process.ts";
+import { GoldenArchiveWriter } from "./golden_archive.ts";
 import { unpackRelease } from "./release.ts";
 
-const [commit = "", folder = ""] = Deno.args;
-if (folder === "") {
-  console.error("Usage: deno task record machine COMMIT FOLDER");
+const [commit = "", path = ""] = Deno.args;
+if (path === "") {
+  console.error("Usage: deno task record machine COMMIT ARCHIVE");
   Deno.exit(2);
 }
 
 const SNAPSHOT_LOG_BYTES = 30_000;
 
-await Deno.mkdir(folder, { recursive: true });
+await Deno.mkdir(dirname(path), { recursive: true });
+const archive = new GoldenArchiveWriter();
 using directory = new TemporaryDirectory();
 await using processes = new AsyncDisposableStack();
 const release = `${directory.path}/release`;
@@ -55,15 +52,16 @@ await kill("n1");
 await writeStage("missed by one");
 
 const headers = { Authorization: `Bearer ${MACHINE_SECRET}` };
-await packBackup(MACHINE_MEMBERS.n2, { headers, to: `${folder}/backup.gz` });
+await archive.addBackup(MACHINE_MEMBERS.n2, headers);
 await kill("n2");
 await members.get("n3")!.stop();
 assertEquals(hasSnapshot("n1"), false);
 for (const id of Object.keys(MACHINE_MEMBERS)) {
-  await pack(`${directory.path}/${id}`, `${folder}/${id}`);
+  await archive.addDirectory(id, `${directory.path}/${id}`);
 }
 const lines = receipts.map((receipt) => `${JSON.stringify(receipt)}\n`);
-await Deno.writeTextFile(`${folder}/receipts.ndjson`, lines.join(""));
+archive.addText("receipts.ndjson", lines.join(""));
+await archive.save(path);
 
 /** Starts a member. One that runs is killed first, since a clean stop would save a snapshot. */
 async function restart(id: string, versions: readonly number[]): Promise<void> {

@@ -6,6 +6,7 @@ import type { Storage } from "@raftkv/core";
 import type { Entry, LogIndex, NodeId } from "@raftkv/core/raft";
 import { openStore, readIdentity } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
+import { GoldenArchive } from "../compat/golden_archive.ts";
 import {
   batchOf,
   entriesOf,
@@ -18,7 +19,7 @@ const IDENTITY = { clusterId: "golden", nodeId: "n1" as NodeId };
 const PATH = "data";
 
 Deno.test("opens a format 1 directory with several segments, overwritten entries and two snapshots", async () => {
-  const vfs = await copyOf("v1/whole");
+  const vfs = await copyOf("whole");
   const store = await openStore(PATH, { ...IDENTITY, vfs });
   const { hardState, snapshot, base, entries } = store.recovered;
   assertEquals(hardState, hardStateOf(3, null));
@@ -37,7 +38,7 @@ Deno.test("opens a format 1 directory with several segments, overwritten entries
 });
 
 Deno.test("opens a format 1 directory whose log was replaced by an installed snapshot", async () => {
-  const vfs = await copyOf("v1/installed");
+  const vfs = await copyOf("installed");
   const store = await openStore(PATH, { ...IDENTITY, vfs });
   const { hardState, snapshot, base, entries } = store.recovered;
   assertEquals(hardState, hardStateOf(3, "n3"));
@@ -49,7 +50,7 @@ Deno.test("opens a format 1 directory whose log was replaced by an installed sna
 });
 
 Deno.test("opens a format 1 directory with a torn batch, a partial segment and a partial snapshot from a crash", async () => {
-  const vfs = await copyOf("v1/crashed");
+  const vfs = await copyOf("crashed");
   const store = await openStore(PATH, { ...IDENTITY, vfs });
   const { hardState, snapshot, entries } = store.recovered;
   assertEquals([hardState, snapshot], [hardStateOf(0), null]);
@@ -59,7 +60,7 @@ Deno.test("opens a format 1 directory with a torn batch, a partial segment and a
 });
 
 Deno.test("opens a format 1 directory with preallocated segments and a flipped bit in the unused space of a sealed one", async () => {
-  const vfs = await copyOf("v1/ahead");
+  const vfs = await copyOf("ahead");
   const blankBytes = (name: string) =>
     vfs.readFile(PATH, name).length - vfs.writtenBytes(PATH, name);
   const last = "wal-0000000002-0000000000000034.log";
@@ -74,11 +75,8 @@ Deno.test("opens a format 1 directory with preallocated segments and a flipped b
 });
 
 async function copyOf(directory: string): Promise<MemoryVfs> {
-  const url = new URL(`golden/${directory}/`, import.meta.url);
   const vfs = new MemoryVfs();
-  for await (const { name } of Deno.readDir(url)) {
-    vfs.writeFile(PATH, { name, bytes: await Deno.readFile(new URL(name, url)) });
-  }
+  for (const file of new GoldenArchive("v1/logs").filesIn(directory)) vfs.writeFile(PATH, file);
   assertEquals(await readIdentity(PATH, { vfs }), IDENTITY);
   return vfs;
 }

@@ -1,10 +1,8 @@
 // Reads the clusters that earlier releases have written, for the runs of whole nodes that begin
 // with one. `tests/compat/write_golden.ts` has recorded them.
 
-import { gunzipSync } from "node:zlib";
 import type { RecordedFiles, RecordingSource } from "@raftkv/sim-nodes";
-
-const GOLDEN = new URL("../../tests/storage/golden/", import.meta.url);
+import { GoldenArchive } from "../../tests/compat/golden_archive.ts";
 
 const FOUNDERS = [1, 2, 3].map((number) => `n${number}=http://127.0.0.1:3200${number}`).join();
 
@@ -31,25 +29,13 @@ export const RECORDINGS: readonly RecordingSource[] = [
   "v9/cluster",
   "v10/cluster",
   "v10/5a10da47",
-].map((name) => ({ name, read: () => readRecordedFiles(new URL(`${name}/`, GOLDEN)) }));
+].map((name) => ({
+  name,
+  read: () => Promise.resolve(readRecordedFiles(new GoldenArchive(name))),
+}));
 
-async function readRecordedFiles(set: URL): Promise<RecordedFiles> {
-  const members = Object.entries(FLAGS_BY_MEMBER).map(async ([member, flags]) => {
-    const directory = new URL(`${member}/`, set);
-    const names = await Array.fromAsync(Deno.readDir(directory), ({ name }) => name);
-    // The order of a directory's entries depends on the file system, and a run must not.
-    const files = names.toSorted().map(async (name) => ({
-      name: name.replace(/\.gz$/, ""),
-      bytes: await readCompressed(new URL(name, directory)),
-    }));
-    return { flags, files: await Promise.all(files) };
-  });
-  return {
-    members: await Promise.all(members),
-    backup: await readCompressed(new URL("backup.gz", set)),
-  };
-}
-
-async function readCompressed(file: URL): Promise<Uint8Array> {
-  return new Uint8Array(gunzipSync(await Deno.readFile(file)));
+function readRecordedFiles(set: GoldenArchive): RecordedFiles {
+  const members = Object.entries(FLAGS_BY_MEMBER)
+    .map(([member, flags]) => ({ flags, files: set.filesIn(member) }));
+  return { members, backup: set.bytes("backup")! };
 }

@@ -106,9 +106,9 @@ export const SUBTASKS = {
     large: ["Compare stores of a million keys", "run -A bench/compare.ts --setup large"],
   },
   record: {
-    files: ["Record a release's files: COMMIT FOLDER", "run -A tests/compat/write_golden.ts"],
+    files: ["Record a release's files: COMMIT ARCHIVE", "run -A tests/compat/write_golden.ts"],
     machine: [
-      "Record a release's files of a custom state machine: COMMIT FOLDER",
+      "Record a release's files of a custom state machine: COMMIT ARCHIVE",
       "run -A tests/compat/write_golden_machine.ts",
     ],
     responses: ["Record the last release's responses", "run -A tests/compat/write_answers.ts"],

@@ -1,13 +1,12 @@
 // Times and durations, wherever people type them.
 
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { fileURLToPath } from "node:url";
 import { run } from "@raftkv/cli";
 import { ConfigError, loadNodeConfig, NODE_SETTINGS } from "@raftkv/server";
 import { UsageError } from "../../../cli/failures.ts";
 import { parseRevisionOrTime } from "../../../cli/parse/revision_or_time.ts";
 import { parseDays } from "../../../cli/parse/units.ts";
-import { GOLDEN, unpackFile } from "../../compat/golden_set.ts";
+import { GoldenArchive } from "../../compat/golden_archive.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { FakeSurroundings, raftkv } from "../fake_surroundings.ts";
@@ -121,15 +120,15 @@ Deno.test("reads at a time before the store existed see an empty store, but roll
 Deno.test("reading at a time fails instead of returning nothing if revisions have no timestamps", async () => {
   await using site = new InProcessCluster();
   // Revisions have timestamps from cluster version 4 on.
-  const set = new URL("v2/cluster/", GOLDEN);
+  const set = new GoldenArchive("v2/cluster");
   const backup = site.path("backup");
-  await unpackFile(fileURLToPath(new URL("backup.gz", set)), backup);
+  await Deno.writeFile(backup, set.bytes("backup")!);
   const place = ["--data", site.path("n1"), "--id", "n1", "--cluster", site.list(["n1"])];
   assertEquals((await raftkv(["snapshot", "restore", backup, ...place])).code, 0);
   const { url } = await site.startAt("n1");
   const env = {
     RAFTKV_ENDPOINTS: url,
-    RAFTKV_TOKEN: await Deno.readTextFile(new URL("token.txt", set)),
+    RAFTKV_TOKEN: set.text("token.txt")!,
   };
   const { code, stderr } = await raftkv(["list", "--at", "1h", "--timeout", "1m"], { env });
   // The history begins once the restored node has recorded a time.
