@@ -6,7 +6,8 @@ import { OPERATIONS } from "@raftkv/core/api";
 import { setSocketTokenSchema } from "../../server/operations/auth.ts";
 import { messageSchema, type RequestSchema } from "../../server/operations/operation.ts";
 import { cancel, watch } from "../../server/operations/watch.ts";
-import { type Case, CASES } from "./cases.ts";
+import { FIXTURES } from "../../tests/operations/fixtures.ts";
+import type { Case } from "./case.ts";
 import { denoKvCases } from "./deno_kv_cases.ts";
 import { etcdLoads } from "./etcd_loads.ts";
 import {
@@ -30,9 +31,9 @@ const REFUSED = /^invalid_|_too_large$|^too_many_|_not_found$|^unauthenticated$/
  *
  * @throws {RangeError} if an operation has no case
  */
-export function allLoads(cases: typeof CASES = CASES): readonly Load[] {
+export function allLoads(fixtures: typeof FIXTURES = FIXTURES): readonly Load[] {
   for (const { name } of [...ROUTES.map(({ schema }) => schema), ...MESSAGES]) {
-    if (!(name.replace("ByQuery", "") in cases)) throw noCase(name);
+    if (!(name.replace("ByQuery", "") in fixtures)) throw noCase(name);
   }
   const idle: Sender = (_, over) => once(over, "abort").then(() => []);
   const put = { key: "put", value: DENSE_VALUE };
@@ -46,8 +47,8 @@ export function allLoads(cases: typeof CASES = CASES): readonly Load[] {
           .map((send): Sender => ({ url }, over) => send({ url, token: "unknown" }, over)),
     },
     ...denoKvLoads(),
-    ...Object.entries(cases).flatMap(([op, all]) => [
-      ...all.flatMap((each) => legalLoads(op, each)),
+    ...Object.entries(fixtures).flatMap(([op, { expensive }]) => [
+      ...expensive.flatMap((each) => legalLoads(op, each)),
       // A ping ignores its fields.
       {
         name: `${op}, malformed`,

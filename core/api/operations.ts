@@ -27,16 +27,15 @@
 // 3. In client/client.ts, declare the method in `ConnectedClient` with an example, and add it to
 //    `statelessMethods`. Leave `Client` and `Kv` as they are, since users implement those interfaces.
 //    Every method checks the names of its options: see client/option_names.ts.
-// 4. If programs use it on their keys, add it to `Namespace` there, translate its keys in
-//    client/namespace/view.ts, and add it to tests/client/namespace/wrong_arguments_test.ts.
-//    Otherwise list it in tests/client/contract/completeness_test.ts.
-// 5. Test what it does by a case in tests/client/contract/client_cases.ts: in `PROGRAM_CASES` if
-//    namespaces have it. A case that needs a cluster or a token goes into operator_cases.ts.
-// 6. Add its most expensive request to bench/isolation/cases.ts. In tests/server/, add values of
-//    required fields to sample_requests.ts, invalid values to model/faults.ts, and a write to
-//    operations/idempotency_test.ts. model/api_model_test.ts must provoke each of its `failures`:
-//    that test is slow, so run it with `deno task test:only`.
-// 7. Run `deno task build reference`, and then `deno task ok`, which names what else is missing.
+// 4. If programs use it on their keys, add it to `Namespace` there, and translate its keys in
+//    client/namespace/view.ts.
+// 5. Give it a fixture in tests/operations/fixtures.ts: a valid request, invalid values, a test of
+//    the client's method, and its most expensive request. A test that needs a cluster or a token goes
+//    into tests/client/contract/operator_cases.ts instead.
+//
+// Then run `deno task build reference` and `deno task ok`, which names what is missing. The slow
+// tests/server/model/api_model_test.ts must provoke each of its `failures`: run it with
+// `deno task test:only`.
 //
 // The command line needs no change. If operators need the operation there, see cli/commands.ts.
 //

@@ -3,12 +3,17 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type ConnectedClient, type Namespace, put, remove } from "@raftkv/client";
 import { until } from "../../support/harness/until.ts";
-import { type Case, fails, type Ground } from "./case.ts";
+import { FIXTURES } from "../../operations/fixtures.ts";
+import type { Case, Ground } from "./case.ts";
 
 const keysOf = (items: readonly { readonly key: string }[]) => items.map(({ key }) => key);
+const OF_FIXTURES = Object.values(FIXTURES).flatMap(({ contract }) => contract ?? []);
 
 /** Those for the methods that a namespace has too. */
 export const PROGRAM_CASES: readonly Case<Ground<Namespace>>[] = [
+  ...OF_FIXTURES.filter(({ isForNamespaces }) => isForNamespaces) as unknown as Case<
+    Ground<Namespace>
+  >[],
   {
     name: "a mirror applies a transaction atomically, and keeps its last state after close",
     async run({ kv, prefix }) {
@@ -67,6 +72,7 @@ export const PROGRAM_CASES: readonly Case<Ground<Namespace>>[] = [
 
 export const CLIENT_CASES: readonly Case<Ground<ConnectedClient>>[] = [
   ...PROGRAM_CASES,
+  ...OF_FIXTURES.filter(({ isForNamespaces }) => !isForNamespaces),
   {
     name: "folder, sizes, search and listKeys report the keys under a prefix",
     async run({ kv, prefix }) {
@@ -105,14 +111,6 @@ export const CLIENT_CASES: readonly Case<Ground<ConnectedClient>>[] = [
       assertEquals(await kv.count({ prefix }), 0);
       assertEquals((await kv.applyRollback(plan)).restored, 2);
       assertEquals((await kv.get(`${prefix}b`))?.value, 2);
-    },
-  },
-  {
-    name: "after raiseRevision, reading an earlier revision fails as compacted",
-    async run({ kv, prefix }) {
-      const { revision } = await kv.put(`${prefix}key`, 1);
-      assertEquals((await kv.raiseRevision(revision + 100)).revision, revision + 100);
-      await fails("compacted", () => kv.get(`${prefix}key`, { revision }));
     },
   },
 ];

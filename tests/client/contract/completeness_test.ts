@@ -4,6 +4,7 @@
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectedClient } from "@raftkv/client";
 import { OPERATION_NAMES } from "@raftkv/core/api";
+import { FIXTURES } from "../../operations/fixtures.ts";
 import { CASES } from "./cases.ts";
 import { CLIENT_CASES, PROGRAM_CASES } from "./client_cases.ts";
 import { OPERATOR_CASES } from "./operator_cases.ts";
@@ -22,7 +23,11 @@ const WITHOUT_METHOD: readonly string[] = [
 const OUTSIDE_NAMESPACES: readonly string[] = [
   // These browse or repair the store.
   ...["listKeys", "folder", "sizes", "search", "history", "changes", "diff", "revisionAt"],
-  ...["planRollback", "applyRollback", "compact", "raiseRevision", "leases"],
+  ...["planRollback", "applyRollback", "compact", "leases"],
+  ...Object.keys(FIXTURES).filter((name) => {
+    const { contract } = FIXTURES[name]!;
+    return contract !== undefined && !contract.isForNamespaces;
+  }),
   // These operate the cluster.
   ...["members", "describeNode", "samples", "clients", "status", "leader", "health", "metrics"],
   ...["backup", "auditLog", "takeSnapshot", "changeMembers", "moveLeader"],
@@ -78,7 +83,7 @@ Deno.test("every client method exists on a namespace view, or is listed as an ex
   assertEquals(
     methodsOf(kv).filter((name) => !(name in view)).sort(),
     OUTSIDE_NAMESPACES.toSorted(),
-    "Add the method to Namespace and client/namespace/view.ts, or list it in OUTSIDE_NAMESPACES",
+    "Add the method to Namespace and client/namespace/view.ts, or give its fixture a contract",
   );
 });
 
@@ -88,7 +93,7 @@ Deno.test("every client method is called by a case of the contract suite", async
   assertEquals(
     [...uncalled(kv, { cases }), ...uncalled(kv.auth, { cases, receivers: ["auth"] })],
     [],
-    "Call it on `kv` in a case of tests/client/contract/client_cases.ts, or of operator_cases.ts",
+    "Call it on `kv` in the contract of its fixture, or in a case of operator_cases.ts",
   );
 });
 
@@ -98,6 +103,6 @@ Deno.test("every method of a namespace view is called by a contract case that ru
     uncalled(kv.namespace("shop"), { cases: [...CASES, ...PROGRAM_CASES] }),
     // The case that runs the others in a namespace calls it at its end.
     ["deletePrefix"],
-    "Add a case to PROGRAM_CASES in tests/client/contract/client_cases.ts",
+    "Give its fixture a contract with isForNamespaces",
   );
 });

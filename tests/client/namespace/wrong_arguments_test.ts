@@ -1,6 +1,6 @@
 // JavaScript can pass any value. A view must not turn one that the plain client refuses into a valid one.
 
-import { assertEquals } from "@std/assert";
+import { assertArrayIncludes, assertEquals } from "@std/assert";
 import {
   connect,
   get,
@@ -32,10 +32,10 @@ const ANY = {
 /** A call, and the arguments to try in it. */
 type Trial = readonly [readonly unknown[], (kv: Namespace, argument: never) => unknown];
 
-const TRIALS: Readonly<Record<keyof Namespace, readonly Trial[]>> = {
+/** The methods that need more than a wrong first argument. */
+const TRIALS: Readonly<Partial<Record<keyof Namespace, readonly Trial[]>>> = {
   get: [[WRONG, (kv, key) => kv.get(key)], [WRONG, (kv, options) => kv.get("a", options)]],
   put: [[WRONG, (kv, key) => kv.put(key, 1)], [WRONG, (kv, options) => kv.put("a", 1, options)]],
-  delete: [[WRONG, (kv, key) => kv.delete(key)]],
   increment: [
     [WRONG, (kv, key) => kv.increment(key)],
     [WRONG, (kv, options) => kv.increment("a", options)],
@@ -45,7 +45,6 @@ const TRIALS: Readonly<Record<keyof Namespace, readonly Trial[]>> = {
   listPage: [[SELECTIONS, (kv, keys) => kv.listPage(keys)]],
   count: [[SELECTIONS, (kv, keys) => kv.count(keys)]],
   deleteRange: [[SELECTIONS, (kv, keys) => kv.deleteRange(keys)]],
-  deletePrefix: [[WRONG, (kv, prefix) => kv.deletePrefix(prefix)]],
   txn: [
     [WRONG, (kv, key) => kv.txn().then(get(key)).commit()],
     [WRONG, (kv, key) => kv.txn().then(put(key, 1)).commit()],
@@ -61,20 +60,16 @@ const TRIALS: Readonly<Record<keyof Namespace, readonly Trial[]>> = {
     [SELECTIONS, (kv, keys: object) => firstOf(kv.watch({ ...keys, initial: true }))],
     [SELECTIONS, (kv, keys: object) => firstOf(kv.watch({ ...keys, bookmarks: true }))],
   ],
-  mirror: [[WRONG, (kv, prefix) => kv.mirror(prefix)]],
   collection: [
     [WRONG, (kv, prefix) => Array.fromAsync(kv.collection(prefix, ANY).list())],
     [WRONG, (kv, key) => kv.collection("", ANY).delete(key)],
   ],
   lease: [[WRONG, (kv, ttl) => kv.lease({ ttl })]],
-  adoptLease: [[WRONG, (kv, id) => kv.adoptLease(id)]],
-  leaseTime: [[WRONG, (kv, id) => kv.leaseTime(id)]],
   register: [[WRONG, (kv, key) => kv.register(key, 1, { ttl: 600 })]],
   lock: [[WRONG, (kv, name) => kv.lock(name, { ttl: 600 })]],
   tryLock: [[WRONG, (kv, name) => kv.tryLock(name, { ttl: 600 })]],
   withLock: [[WRONG, (kv, name) => kv.withLock(name, () => {}, { ttl: 600 })]],
   elect: [[WRONG, (kv, name) => kv.elect(name, { ttl: 600 })]],
-  elected: [[WRONG, (kv, name) => kv.elected(name)]],
   observe: [[WRONG, (kv, name) => firstOf(kv.observe(name))]],
 };
 
@@ -88,11 +83,19 @@ Deno.test(
     await using kv = connect({ endpoints: [url], timeoutMs: 60_000 });
     const shop = kv.namespace("shop");
     const admitted: string[] = [];
-    for (const [values, call] of Object.values(TRIALS).flat()) {
+    const trials = (Object.keys(shop) as (keyof Namespace)[]).flatMap((name): readonly Trial[] =>
+      TRIALS[name] ??
+        [[
+          WRONG,
+          { [name]: (kv: Namespace, first: never) => Reflect.apply(kv[name], kv, [first]) }[name]!,
+        ]]
+    );
+    assertArrayIncludes(Object.keys(shop), [...Object.keys(TRIALS), "delete"]);
+    for (const [values, call] of trials) {
       for (const value of values) {
         const isRefusedBy = (client: Namespace) => fails(() => call(client, value as never));
         if (await isRefusedBy(kv) && !await isRefusedBy(shop)) {
-          admitted.push(`${call} with ${Deno.inspect(value)}`);
+          admitted.push(`${call.name || call} with ${Deno.inspect(value)}`);
         }
       }
     }

@@ -1,8 +1,12 @@
 // Every kind of bad input, put into requests that are right but for it: what each is refused with.
 
 import { LIMITS } from "@raftkv/core";
+import { requestFieldsOf } from "@raftkv/core/api";
 import { STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 import type { Route } from "../../../server/operations/routes.ts";
+import { integersBut, long, nested } from "../../operations/bad_values.ts";
+import { fixtureOf } from "../../operations/fixtures.ts";
+import { sampleRequest } from "../../operations/sample_request.ts";
 import type { Call } from "./actions.ts";
 import { TXN_FAULTS } from "./txn_faults.ts";
 
@@ -23,7 +27,7 @@ export interface Fault {
 export function faultsOf(route: Route, cursor: string): Fault[] {
   const { schema, path } = route;
   return [
-    ...Object.keys(schema.groups.query).flatMap((name) => queryFaults(name, cursor)),
+    ...Object.keys(schema.groups.query).flatMap((name) => queryFaults(route, name, cursor)),
     ...QUERY.map(([name, raw]): Fault => ({
       name: `query ${name}`,
       code: "invalid_argument",
@@ -33,27 +37,12 @@ export function faultsOf(route: Route, cursor: string): Fault[] {
     ...(schema.name === "watch" ? headerFaults("last-event-id") : []),
     ...(path.endsWith("{key}") ? PATH_KEYS.map((key) => pathFault(path, key)) : []),
     ...(path.includes("{lease}") ? LEASE_IDS.map((id) => leaseFault(path, id)) : []),
-    ...(schema.hasBody
-      ? bodyFaults(schema.name.replace("ByQuery", ""), Object.keys(schema.groups.body))
-      : []),
+    ...(schema.hasBody ? bodyFaults(route) : []),
     WRONG_METHOD,
   ];
 }
 
-const long = (sizeBytes: number) => "k".repeat(sizeBytes);
-const { keyBytesMax, valueBytesMax, requestBytesMax } = LIMITS;
-
-/** Numbers near the ends of what numbers can be, as text, and what is none. */
-const INTEGERS = [
-  ...["-9223372036854775809", "-1", "0", "1", "1001", "1000000", "1000000001", "1000000000000"],
-  ...["9007199254740991", "9007199254740992", "9223372036854775807", "9223372036854775808"],
-  ...["0.5", "1e3", "", " 1", "+1", "0x1", "x", "٣", "NaN", "true", "null", "[]"],
-];
-
-/** Those of them that are no whole number from `min` to `max`. */
-function integersBut(min: number, max = Number.MAX_SAFE_INTEGER): string[] {
-  return INTEGERS.filter((text) => !/^\d+$/.test(text) || +text < min || +text > max);
-}
+const { keyBytesMax, requestBytesMax } = LIMITS;
 
 const DURATIONS = ["", "0", "-1", "0.9ms", "60001", "60000000", "61s", "2m", "1e3", "x", "1M"];
 const FLAGS = ["", "1", "yes", "True", "null"];
@@ -108,9 +97,9 @@ const QUERY: readonly (readonly [name: string, raw: string])[] = [
   ["half an escape", "timeout=%5"],
 ];
 
-function queryFaults(name: string, cursor: string): Fault[] {
-  const values = BAD_QUERY[name];
-  if (values === undefined) throw new Error(`What is no ${name} is not known here`);
+function queryFaults(route: Route, name: string, cursor: string): Fault[] {
+  const values = BAD_QUERY[name] ?? fixtureOf(route.name).invalid?.[name]?.map(([text]) => text);
+  if (values === undefined) throw new Error(`The fixture of ${route.name} has no invalid ${name}`);
   const codeOf = name === "key" ? "invalid_key" : name === "cursor" ? "invalid_cursor" : null;
   const faults = values.map((value): Fault => ({
     name: `${name}=${value.slice(0, 30)} (${value.length})`,
@@ -207,86 +196,19 @@ const WRONG_METHOD: Fault = {
   put: (call) => ({ ...call, method: "PATCH" }),
 };
 
-/** The fields of bodies that are right. */
-const BODIES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  put: { value: "1" },
-  increment: { key: '"n"' },
-  leaseGrant: { ttl: "60" },
-  compact: { revision: "2" },
-  raiseRevision: { revision: "1" },
-  txn: { success: "[]" },
-  moveLeader: {},
-  changeMembers: { remove: '["n3"]' },
-};
-
 /** No JSON, whatever is asked for. */
 const NO_JSON = [
   ...["", "RaftKV", "{", "{'a':1}", '{"a":1,}', '{"a":01}', '{"a":NaN}', '{"a":"\n"}', '{"a":1}}'],
   ...['{"a":"\0"}', '{"a":"unclosed', "a=1", '{"a":1}\0', '{"a":.5}', '{"a":"\\x"}', "\u00a0{}"],
 ];
 
-const WRONG_TYPES = ["true", "null", "[]", "{}", "[[]]", '{"key":1}', '"x"', '""', "0.5", "1e400"];
-const TEXT_TYPES = ["1", "0", "true", "null", "[]", "{}", '["a"]', "9223372036854775808"];
-const LIST_TYPES = ["1", "0", "true", "null", '"x"', "{}", '{"0":1}', "9007199254740992"];
-const LONE_SURROGATE = '"\\ud800"';
-
-/** Whole numbers in JSON, as numbers and as texts. */
-function jsonIntegersBut(min: number, max = Number.MAX_SAFE_INTEGER): string[] {
-  const texts = integersBut(min, max).map((text) => JSON.stringify(text));
-  const numbers = integersBut(min, max).filter((text) => /^-?\d+(?:\.\d+)?$/.test(text));
-  return [...WRONG_TYPES, ...texts, ...numbers];
-}
-
-const INT64 = [
-  ...WRONG_TYPES,
-  ...["9223372036854775808", "-9223372036854775809", '"9223372036854775808"', '"1e3"', '" 1"'],
-];
-
-type Bad = readonly (readonly [json: string, code: string])[];
-const invalid = (jsons: readonly string[]): Bad => jsons.map((json) => [json, "invalid_body"]);
-
-/** Keys in JSON: one that is too long by a thousand times is too long for any body. */
-const KEYS: Bad = [
-  ...invalid(TEXT_TYPES),
-  ...['""', LONE_SURROGATE, JSON.stringify(long(keyBytesMax + 1))].map((json) =>
-    [json, "invalid_key"] as const
-  ),
-  [JSON.stringify(long(keyBytesMax * 1_000)), "body_too_large"],
-];
-
-const nested = (depth: number) => "[".repeat(depth) + "]".repeat(depth);
-
-const BAD_FIELDS: Readonly<Record<string, Bad>> = {
-  "put.value": [
-    ...invalid([nested(101), nested(199)]),
-    [JSON.stringify(long(valueBytesMax + 1)), "value_too_large"],
-    [JSON.stringify(long(valueBytesMax * 2)), "body_too_large"],
-  ],
-  "put.encoding": invalid([...TEXT_TYPES, '"utf8"', '""', '"BASE64"', '"base64"']),
-  "increment.key": KEYS,
-  "increment.delta": invalid(INT64),
-  "increment.min": invalid([...INT64, '1,"max":0']),
-  "increment.max": invalid(INT64),
-  "leaseGrant.ttl": invalid(jsonIntegersBut(1, 1_000_000_000)),
-  "leaseGrant.lease": invalid(jsonIntegersBut(1)),
-  "raiseRevision.revision": invalid(jsonIntegersBut(1, 2 ** 52)),
-  "compact.revision": invalid(jsonIntegersBut(1)),
-  "txn.compare": invalid(LIST_TYPES),
-  "txn.success": invalid(LIST_TYPES),
-  "txn.failure": invalid(LIST_TYPES),
-  "moveLeader.member": invalid(TEXT_TYPES),
-  "changeMembers.add": invalid(LIST_TYPES),
-  "changeMembers.replace": invalid(LIST_TYPES),
-  "changeMembers.remove": invalid(LIST_TYPES),
-  "changeMembers.promote": invalid(LIST_TYPES),
-  "changeMembers.move": invalid(LIST_TYPES),
-  "changeMembers.heal": invalid(["1", "[]", "{}", '{"url":"http://a:1","name":""}']),
-  "changeMembers.expectedIndex": invalid(jsonIntegersBut(0)),
-};
-
-function bodyFaults(operation: string, fields: readonly string[]): Fault[] {
-  const right = BODIES[operation];
-  if (right === undefined) throw new Error(`A right body of ${operation} is not known here`);
+function bodyFaults(route: Route): Fault[] {
+  const { name: operation } = route;
+  const sample = Object.entries(JSON.parse(sampleRequest(route, "n").body!));
+  const right = Object.fromEntries(sample.map(([name, value]) => [name, JSON.stringify(value)]));
+  const fields = Object.keys(route.schema.groups.body);
+  const required = requestFieldsOf(operation)
+    .filter(({ name, isOptional }) => !isOptional && fields.includes(name));
   const whole = bodyOf(right);
   const most = requestBytesMax - whole.length;
   return [
@@ -310,7 +232,7 @@ function bodyFaults(operation: string, fields: readonly string[]): Fault[] {
         headers: { ...jsonHeaders(call), "content-length": `${1_000 * requestBytesMax}` },
       }),
     },
-    ...Object.keys(right).filter((name) => name !== "success" && name !== "remove").map((name) =>
+    ...required.map(({ name }) =>
       bodyFault(
         `without ${name}`,
         bodyOf(Object.fromEntries(Object.entries(right).filter(([each]) => each !== name))),
@@ -329,8 +251,8 @@ function fieldFaults(
   field: string,
   right: Readonly<Record<string, string>>,
 ): Fault[] {
-  const bad = BAD_FIELDS[`${operation}.${field}`];
-  if (bad === undefined) throw new Error(`What is no ${field} of ${operation} is not known here`);
+  const bad = fixtureOf(operation).invalid?.[field];
+  if (bad === undefined) throw new Error(`The fixture of ${operation} has no invalid ${field}`);
   return bad.map(([json, code]) =>
     bodyFault(
       `${field}: ${json.slice(0, 30)} (${json.length})`,

@@ -1,85 +1,43 @@
 // An Idempotency-Key on every route that writes.
 
-import { assertEquals } from "@std/assert";
-import { ROUTES } from "../../../server/operations/routes.ts";
+import { assertEquals, assertGreater } from "@std/assert";
+import { type Route, ROUTES } from "../../../server/operations/routes.ts";
+import { fixtureOf } from "../../operations/fixtures.ts";
+import { sampleRequest } from "../../operations/sample_request.ts";
 import { type AppUnderTest, appUnderTest, assertFailure } from "../app_under_test.ts";
 
 interface Write {
   readonly method: string;
   readonly path: string;
-  readonly body?: string;
-  /** Another request to the same route. */
-  readonly other: { readonly path?: string; readonly body?: string };
+  readonly body: string | null;
 }
 
-const WRITES: readonly Write[] = [
-  { method: "PUT", path: "/kv/a", body: '{"value":1}', other: { body: '{"value":2}' } },
-  { method: "DELETE", path: "/kv/a", other: { path: "/kv/b" } },
-  { method: "DELETE", path: "/kv?prefix=a", other: { path: "/kv?prefix=b" } },
-  { method: "PUT", path: "/v1/kv/a", body: '{"value":1}', other: { path: "/v1/kv/a?ttl=9" } },
-  { method: "DELETE", path: "/v1/kv/a", other: { path: "/v1/kv/a?prevKv=true" } },
-  {
-    method: "PUT",
-    path: "/v1/key?key=a",
-    body: '{"value":1}',
-    other: { path: "/v1/key?key=a&ttl=9" },
-  },
-  { method: "DELETE", path: "/v1/key?key=a", other: { path: "/v1/key?key=.." } },
-  { method: "DELETE", path: "/v1/kv?prefix=a", other: { path: "/v1/kv?prefix=b" } },
-  {
-    method: "POST",
-    path: "/v1/txn",
-    body: '{"success":[{"increment":{"key":"a2"}}]}',
-    other: { body: '{"failure":[{"increment":{"key":"a2"}}]}' },
-  },
-  {
-    method: "POST",
-    path: "/v1/increment",
-    body: '{"key":"n"}',
-    other: { body: '{"key":"n","delta":2}' },
-  },
-  { method: "POST", path: "/v1/leases", body: '{"ttl":60}', other: { body: '{"ttl":61}' } },
-  { method: "POST", path: "/v1/leases/1/keepalive", other: { path: "/v1/leases/2/keepalive" } },
-  { method: "DELETE", path: "/v1/leases/1", other: { path: "/v1/leases/2" } },
-  {
-    method: "POST",
-    path: "/v1/compact",
-    body: '{"revision":2}',
-    other: { body: '{"revision":3}' },
-  },
-];
+function writeOf(route: Route, changes: object): Write {
+  const { method, path, query, body } = sampleRequest(route, "a", changes);
+  return { method, path: `${path}?${new URLSearchParams(query)}`, body };
+}
 
 async function appWithData(): Promise<AppUnderTest> {
   const app = appUnderTest();
   for (const key of ["a", "b", "n"]) await app.put(`/v1/kv/${key}`, '{"value":1}');
-  await app.request("/v1/leases", { method: "POST", body: '{"ttl":60}' });
+  await app.request("/v1/leases", { method: "POST", body: '{"ttl":60,"lease":70}' });
   return app;
 }
 
 function send(
   { request }: AppUnderTest,
-  { method, path, body }: Pick<Write, "method" | "path" | "body">,
+  { method, path, body }: Write,
   key: string,
 ): Promise<Response> {
-  return request(path, { method, body: body ?? null, headers: { "idempotency-key": key } });
+  return request(path, { method, body, headers: { "idempotency-key": key } });
 }
 
-Deno.test("this file covers every route that accepts an Idempotency-Key", () => {
-  const accepting = ROUTES.filter(({ schema }) =>
-    Object.values(schema.groups).some((group) => Object.hasOwn(group, "idempotencyKey"))
-  ).map(({ method, path }) =>
-    `${method.toUpperCase()} ${path.replace("{key}", ":key").replace("{lease}", ":id")}`
-  );
-  const tested = WRITES.map(({ method, path }) => {
-    const route = path.replace(/\?.*/, "").replace(/kv\/a$/, "kv/:key").replace("/1", "/:id");
-    return `${method} ${route}`;
-  });
-  assertEquals(tested.sort(), accepting.sort());
-});
-
-for (const write of WRITES) {
-  const { method, path, other } = write;
-  Deno.test(`${method} ${path} with a repeated Idempotency-Key is applied once and its response is replayed`, async () => {
+for (const route of ROUTES.filter(({ schema }) => schema.locations.has("idempotencyKey"))) {
+  const { method, path, name } = route;
+  Deno.test(`${method.toUpperCase()} ${path} with a repeated Idempotency-Key is applied once and its response is replayed`, async () => {
+    const [own = {}, ...others] = fixtureOf(name).variants ?? [];
+    assertGreater(others.length, 0, `The fixture of ${name} needs variants`);
+    const write = writeOf(route, own);
     const app = await appWithData();
     const first = await send(app, write, "8e03978e-40d5-43dd");
     assertEquals([first.status, first.headers.get("idempotent-replayed")], [200, null]);
@@ -90,8 +48,10 @@ for (const write of WRITES) {
     assertEquals(await again.text(), await first.text());
     assertEquals(again.headers.get("raftkv-revision"), first.headers.get("raftkv-revision"));
     assertEquals(again.headers.get("etag"), first.headers.get("etag"));
-    const differs = await send(app, { ...write, ...other }, "8e03978e-40d5-43dd");
-    await assertFailure(differs, 422, "idempotency_key_reused");
+    for (const other of others) {
+      const differs = await send(app, writeOf(route, { ...own, ...other }), "8e03978e-40d5-43dd");
+      await assertFailure(differs, 422, "idempotency_key_reused");
+    }
     assertEquals(app.service.status().revision, revision);
     assertEquals((await send(app, write, '"another"')).headers.get("idempotent-replayed"), null);
   });

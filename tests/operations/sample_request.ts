@@ -1,37 +1,25 @@
 // A valid request of each operation, for the tests that go through all of them.
 
-import { type OperationName, requestFieldsOf, type RequestOf } from "@raftkv/core/api";
+import { requestFieldsOf } from "@raftkv/core/api";
 import type { Route } from "../../server/operations/routes.ts";
+import { fixtureOf } from "./fixtures.ts";
 
-/** The fields of the operations that need more than `key`, `prefix`, `lease` and `name`. */
-const samplesOf = (
+/** Returns a valid request of a route about a key. `changes` replace or add fields. */
+export function sampleRequest(
+  { name, method, path, schema }: Route,
   key: string,
-): { readonly [Name in OperationName]?: Partial<RequestOf<Name>> } => ({
-  put: { value: 1 },
-  txn: { failure: [{ txn: { success: [{ get: { key } }] } }] },
-  deleteRange: { prefix: key },
-  watch: { key },
-  search: { contains: "a" },
-  diff: { from: 2 },
-  leaseGrant: { ttl: 60 },
-  compact: { revision: 2 },
-  raiseRevision: { revision: 1 },
-  changeMembers: { remove: ["n3"] },
-  createToken: { roles: [] },
-  bindCertificate: { roles: [] },
-});
-
-/** Returns a valid request of a route about a key. */
-export function sampleRequest({ name, method, path, schema }: Route, key: string) {
+  changes: object = {},
+) {
   const usual: Readonly<Record<string, string>> = { key, prefix: key, lease: "70", name: "x" };
   const required = requestFieldsOf(name).filter(({ isOptional }) => !isOptional);
   const fields: Readonly<Record<string, unknown>> = {
     ...Object.fromEntries(required.map((field) => [field.name, usual[field.name]])),
-    ...samplesOf(key)[name],
+    ...fixtureOf(name).sample?.(key),
+    ...changes,
   };
   const missing = required.find((field) => fields[field.name] === undefined);
   if (missing !== undefined) {
-    throw new TypeError(`Cannot make a sample of ${name}: Add its field ${missing.name}`);
+    throw new TypeError(`Cannot make a sample of ${name}: Add ${missing.name} to its fixture`);
   }
   const fieldsIn = (location: string) =>
     Object.entries(fields).filter(([field]) => schema.locations.get(field) === location);
