@@ -1,4 +1,4 @@
-// A request of the benchmark. The fixtures of the operations list them (tests/operations/fixtures.ts).
+// A request of the benchmark. The fixtures of the operations list them: see loads.ts.
 
 import type { Fields } from "./senders.ts";
 import type { Store } from "./store.ts";

@@ -6,7 +6,7 @@ import { OPERATIONS } from "@raftkv/core/api";
 import { setSocketTokenSchema } from "../../server/operations/auth.ts";
 import { messageSchema, type RequestSchema } from "../../server/operations/operation.ts";
 import { cancel, watch } from "../../server/operations/watch.ts";
-import { FIXTURES } from "../../tests/operations/fixtures.ts";
+import { FIXTURES } from "../../tests/support/harness/operations/fixtures.ts";
 import type { Case } from "./case.ts";
 import { denoKvCases } from "./deno_kv_cases.ts";
 import { etcdLoads } from "./etcd_loads.ts";

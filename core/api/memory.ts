@@ -1,8 +1,4 @@
-/**
- * The words for the memory use of a store.
- *
- * @module
- */
+// The words for the memory use of a store.
 
 import type { MemoryJson } from "./json.ts";
 

@@ -29,9 +29,9 @@
 //    Every method checks the names of its options: see client/option_names.ts.
 // 4. If programs use it on their keys, add it to `Namespace` there, and translate its keys in
 //    client/namespace/view.ts.
-// 5. Give it a fixture in tests/operations/fixtures.ts: a valid request, invalid values, a test of
-//    the client's method, and its most expensive request. A test that needs a cluster or a token goes
-//    into tests/client/contract/operator_cases.ts instead.
+// 5. Give it a fixture in tests/support/harness/operations/fixtures.ts: a valid request, invalid
+//    values, a test of the client's method, and its most expensive request. A test that needs a
+//    cluster or a token goes into tests/client/contract/operator_cases.ts instead.
 //
 // Then run `deno task build reference` and `deno task ok`, which names what is missing. The slow
 // tests/server/model/api_model_test.ts must provoke each of its `failures`: run it with

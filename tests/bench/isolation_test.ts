@@ -3,7 +3,7 @@ import { ETCD_CASES } from "../../bench/isolation/etcd_cases.ts";
 import { etcdLoads } from "../../bench/isolation/etcd_loads.ts";
 import { METHODS } from "../../server/etcd/protocol/methods.ts";
 import { allLoads } from "../../bench/isolation/loads.ts";
-import { FIXTURES } from "../operations/fixtures.ts";
+import { FIXTURES } from "../support/harness/operations/fixtures.ts";
 
 Deno.test("the isolation benchmark has a case for every operation, and throws if one is missing", () => {
   assert(allLoads().some(({ name }) => name === "search, HTTP"));

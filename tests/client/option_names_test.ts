@@ -2,7 +2,13 @@
 
 /// <reference lib="deno.unstable" />
 
-import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import {
+  assertEquals,
+  assertGreater,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import {
   type Auth,
   connect,
@@ -95,13 +101,6 @@ const ADMIN_CALLS: Calls<ConnectedClient> = {
   sizes: [(kv) => kv.sizes(UNKNOWN)],
   changes: [(kv) => kv.changes(UNKNOWN)],
   revisionAt: [(kv) => kv.revisionAt(UNKNOWN)],
-  members: [(kv) => kv.members(UNKNOWN)],
-  describeNode: [(kv) => kv.describeNode(UNKNOWN)],
-  samples: [(kv) => kv.samples(UNKNOWN)],
-  clients: [(kv) => kv.clients(UNKNOWN)],
-  leader: [(kv) => kv.leader(UNKNOWN)],
-  health: [(kv) => kv.health(UNKNOWN)],
-  metrics: [(kv) => kv.metrics(UNKNOWN)],
   backup: [(kv) => kv.backup(UNKNOWN)],
   auditLog: [(kv) => kv.auditLog(UNKNOWN)],
   status: [(kv) => kv.status(UNKNOWN)],
@@ -160,24 +159,27 @@ Deno.test(
   },
 );
 
-Deno.test("every method of the client is in a table of calls, or takes no options", async () => {
+Deno.test("a method that is in no table of calls refuses an unknown option in its last argument", async () => {
   await using kv = connect({
     endpoints: ["http://n1.test"],
     fetch: () => Promise.reject(new TypeError()),
+    timeoutMs: 1,
   });
   const listed = [
     ...Object.keys({ ...NAMESPACE_CALLS, ...ADMIN_CALLS, ...AUTH_CALLS }),
     ...METHODS_WITHOUT_OPTIONS,
   ];
-  const methods = [...membersOf(kv), ...membersOf(kv.auth)]
-    .flatMap(([key, { value }]) =>
-      typeof key === "string" && typeof value === "function" ? key : []
-    );
-  assertEquals(
-    new Set(methods),
-    new Set(listed),
-    "Check the options of a method with checkOptionNames, and add it to a table here",
+  const others = [...membersOf(kv), ...membersOf(kv.auth)].filter(([key, { value }]) =>
+    typeof key === "string" && typeof value === "function" && !listed.includes(key)
   );
+  assertGreater(others.length, 0);
+  for (const [name, { value: method }] of others) {
+    const results = await Promise.allSettled(
+      [[], ["a"], ["a", 1]].map(async (first) => await method.call(kv, ...first, UNKNOWN)),
+    );
+    const errors = results.map((each) => each.status === "rejected" ? each.reason : "").join();
+    assertStringIncludes(errors, UNKNOWN_MESSAGE, `Use checkOptionNames in ${String(name)}`);
+  }
 });
 
 Deno.test(

@@ -10,7 +10,7 @@ import { raftkv } from "../cli/fake_surroundings.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { heavy } from "../support/heavy.ts";
-import { GoldenArchive } from "./golden_archive.ts";
+import { GoldenArchive } from "../support/harness/golden_archive.ts";
 import {
   MACHINE_MEMBERS,
   MACHINE_PORT,

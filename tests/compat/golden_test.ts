@@ -12,7 +12,7 @@ import { type Flags, InProcessCluster } from "../support/harness/in_process_clus
 import { Ports } from "../support/harness/ports.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { until } from "../support/harness/until.ts";
-import { GoldenArchive } from "./golden_archive.ts";
+import { GoldenArchive } from "../support/harness/golden_archive.ts";
 import { assertDatabase } from "./golden_database.ts";
 import { assertVersionWithOneDown, untilLatestVersion } from "./golden_versions.ts";
 import { GOLDEN_PORTS, GOLDEN_SETS, MACHINE_SETS, reservePorts } from "./golden_set.ts";

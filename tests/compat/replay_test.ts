@@ -7,7 +7,7 @@ import { BackupReader } from "@raftkv/storage/backup";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { joined, restored, snapshotBytes } from "../core/kv/apply.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
-import { GoldenArchive } from "./golden_archive.ts";
+import { GoldenArchive } from "../support/harness/golden_archive.ts";
 import { GOLDEN_SETS } from "./golden_set.ts";
 
 for (const name of GOLDEN_SETS) {

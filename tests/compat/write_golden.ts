@@ -13,7 +13,7 @@ import type { openKv } from "@raftkv/denokv";
 import { Program } from "../support/harness/program.ts";
 import { ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
-import { GoldenArchiveWriter } from "./golden_archive.ts";
+import { GoldenArchiveWriter } from "../support/harness/golden_archive.ts";
 import { GOLDEN_PORTS } from "./golden_set.ts";
 import { ask, note, type Question } from "./noted.ts";
 import { ODD_KEYS, VALUES } from "./odd_content.ts";

@@ -16,7 +16,7 @@ import { until } from "../support/harness/until.ts";
 import { MACHINE_MEMBERS, MACHINE_SECRET, machineOptionsOf } from "./golden_set.ts";
 import type { JournalCommand, Receipt } from "./journal.ts";
 import { installJournal, JournalProcess } from "./journal_process.ts";
-import { GoldenArchiveWriter } from "./golden_archive.ts";
+import { GoldenArchiveWriter } from "../support/harness/golden_archive.ts";
 import { unpackRelease } from "./release.ts";
 
 const [commit = "", path = ""] = Deno.args;

@@ -6,7 +6,7 @@ import type { Storage } from "@raftkv/core";
 import type { Entry, LogIndex, NodeId } from "@raftkv/core/raft";
 import { openStore, readIdentity } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
-import { GoldenArchive } from "../compat/golden_archive.ts";
+import { GoldenArchive } from "../support/harness/golden_archive.ts";
 import {
   batchOf,
   entriesOf,

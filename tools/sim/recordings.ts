@@ -2,7 +2,7 @@
 // with one. `tests/compat/write_golden.ts` has recorded them.
 
 import type { RecordedFiles, RecordingSource } from "@raftkv/sim-nodes";
-import { GoldenArchive } from "../../tests/compat/golden_archive.ts";
+import { GoldenArchive } from "../../tests/support/harness/golden_archive.ts";
 
 const FOUNDERS = [1, 2, 3].map((number) => `n${number}=http://127.0.0.1:3200${number}`).join();
 

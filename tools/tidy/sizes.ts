@@ -9,7 +9,10 @@ const LINES_MAX = 800;
 export function longFiles(tree: Tree): Problem[] {
   const problems: Problem[] = [];
   for (const [path, text] of tree) {
-    if (!/\.tsx?$/.test(path)) continue;
+    // Nobody edits a generated file.
+    if (!/\.tsx?$/.test(path) || text.startsWith("// deno-fmt-ignore-file\n// `deno task build")) {
+      continue;
+    }
     const lines = text.split("\n").length - 1;
     if (lines > LINES_MAX) {
       const message = `A file has at most ${LINES_MAX} lines, so split it by concept: ${lines}`;

@@ -6,7 +6,7 @@ import { ConfigError, loadNodeConfig, NODE_SETTINGS } from "@raftkv/server";
 import { UsageError } from "../../../cli/failures.ts";
 import { parseRevisionOrTime } from "../../../cli/parse/revision_or_time.ts";
 import { parseDays } from "../../../cli/parse/units.ts";
-import { GoldenArchive } from "../../compat/golden_archive.ts";
+import { GoldenArchive } from "../../support/harness/golden_archive.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { FakeSurroundings, raftkv } from "../fake_surroundings.ts";

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type ConnectedClient, type Namespace, put, remove } from "@raftkv/client";
 import { until } from "../../support/harness/until.ts";
-import { FIXTURES } from "../../operations/fixtures.ts";
+import { FIXTURES } from "../../support/harness/operations/fixtures.ts";
 import type { Case, Ground } from "./case.ts";
 
 const keysOf = (items: readonly { readonly key: string }[]) => items.map(({ key }) => key);

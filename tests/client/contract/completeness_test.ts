@@ -4,7 +4,7 @@
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectedClient } from "@raftkv/client";
 import { OPERATION_NAMES } from "@raftkv/core/api";
-import { FIXTURES } from "../../operations/fixtures.ts";
+import { FIXTURES } from "../../support/harness/operations/fixtures.ts";
 import { CASES } from "./cases.ts";
 import { CLIENT_CASES, PROGRAM_CASES } from "./client_cases.ts";
 import { OPERATOR_CASES } from "./operator_cases.ts";

@@ -9,7 +9,7 @@ import { BrowserPage } from "../../process/browser_page.ts";
 import { until } from "../../support/harness/until.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { needs } from "../../support/needs.ts";
-import { sampleRequest } from "../../operations/sample_request.ts";
+import { sampleRequest } from "../../support/harness/operations/sample_request.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** Sends a valid request about the key `secret`; returns the status, and the body of a failure. */

@@ -10,7 +10,7 @@ import {
 } from "../../../server/openapi/document.ts";
 import type { Schema } from "../../../server/openapi/json_schema.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
-import { sampleRequest } from "../../operations/sample_request.ts";
+import { sampleRequest } from "../../support/harness/operations/sample_request.ts";
 import { assertDeclared } from "../response_schema.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import { isFailureCode } from "./failure_codes.ts";

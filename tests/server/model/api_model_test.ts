@@ -13,7 +13,7 @@ import { callOf } from "./http.ts";
 import { FIRST, someActions } from "./random_action.ts";
 import { Subject } from "./subject.ts";
 import { slow } from "../../support/needs.ts";
-import { sampleRequest } from "../../operations/sample_request.ts";
+import { sampleRequest } from "../../support/harness/operations/sample_request.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** The model has no tokens and roles; tests/server/auth has the wrong requests of their routes. */

@@ -4,9 +4,9 @@ import { LIMITS } from "@raftkv/core";
 import { requestFieldsOf } from "@raftkv/core/api";
 import { STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 import type { Route } from "../../../server/operations/routes.ts";
-import { integersBut, long, nested } from "../../operations/bad_values.ts";
-import { fixtureOf } from "../../operations/fixtures.ts";
-import { sampleRequest } from "../../operations/sample_request.ts";
+import { integersBut, long, nested } from "../../support/harness/operations/bad_values.ts";
+import { fixtureOf } from "../../support/harness/operations/fixtures.ts";
+import { sampleRequest } from "../../support/harness/operations/sample_request.ts";
 import type { Call } from "./actions.ts";
 import { TXN_FAULTS } from "./txn_faults.ts";
 

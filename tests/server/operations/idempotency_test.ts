@@ -2,8 +2,8 @@
 
 import { assertEquals, assertGreater } from "@std/assert";
 import { type Route, ROUTES } from "../../../server/operations/routes.ts";
-import { fixtureOf } from "../../operations/fixtures.ts";
-import { sampleRequest } from "../../operations/sample_request.ts";
+import { fixtureOf } from "../../support/harness/operations/fixtures.ts";
+import { sampleRequest } from "../../support/harness/operations/sample_request.ts";
 import { type AppUnderTest, appUnderTest, assertFailure } from "../app_under_test.ts";
 
 interface Write {

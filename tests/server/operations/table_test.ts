@@ -8,7 +8,7 @@ import { type Schema, schemaOfShape, schemaOfZod } from "../../../server/openapi
 import { ROUTES, SOCKET_OPERATIONS } from "../../../server/operations/routes.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { assertDeclared } from "../response_schema.ts";
-import { sampleRequest } from "../../operations/sample_request.ts";
+import { sampleRequest } from "../../support/harness/operations/sample_request.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const { OPERATION_NAMES, specOf } = api;

@@ -3,8 +3,8 @@
 import { assertEquals } from "@std/assert";
 import type { ConnectedClient } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import type { Case } from "../../bench/isolation/case.ts";
-import type { Fields } from "../../bench/isolation/senders.ts";
+import type { Case } from "../../../../bench/isolation/case.ts";
+import type { Fields } from "../../../../bench/isolation/senders.ts";
 import {
   CLIENTS,
   DENSE_VALUE,
@@ -12,8 +12,8 @@ import {
   smallKey,
   type Store,
   times,
-} from "../../bench/isolation/store.ts";
-import { type Case as ContractCase, fails, type Ground } from "../client/contract/case.ts";
+} from "../../../../bench/isolation/store.ts";
+import { type Case as ContractCase, fails, type Ground } from "../../../client/contract/case.ts";
 import {
   type Bad,
   INT64,

@@ -1,7 +1,7 @@
 // A valid request of each operation, for the tests that go through all of them.
 
 import { requestFieldsOf } from "@raftkv/core/api";
-import type { Route } from "../../server/operations/routes.ts";
+import type { Route } from "../../../../server/operations/routes.ts";
 import { fixtureOf } from "./fixtures.ts";
 
 /** Returns a valid request of a route about a key. `changes` replace or add fields. */

@@ -3,7 +3,7 @@
 
 import { unzipSync, zipSync } from "fflate";
 
-const GOLDEN = new URL("../storage/golden/", import.meta.url);
+const GOLDEN = new URL("../../storage/golden/", import.meta.url);
 const WITHOUT_DATA: ReadonlySet<string> = new Set(["LOCK", "reserve"]);
 
 /** Reads the files of a recorded set. */
