@@ -99,23 +99,44 @@ function clientMethods(): readonly Part[] {
 }
 
 async function commands(): Promise<readonly Part[]> {
-  const lines: string[] = [];
-  for (const { path, command } of walkCommands(await loadCommands())) {
-    if (command.subcommands !== undefined) continue;
-    lines.push(`- **\`${usageOf({ path, command })}\`**: ${quoted(command.summary)}`);
-    for (const flag of await flagsOf(command)) {
-      const isSetting = path === "serve" && NODE_SETTINGS.some(({ name }) => name === flag.name);
-      if (!isSetting) lines.push(`  ${flagLine(flag)}`);
-    }
-  }
+  const leaves = [...walkCommands(await loadCommands())].filter(({ command }) =>
+    !command.subcommands
+  );
+  const all = await Promise.all(leaves.map(async ({ path, command }) => {
+    const isSetting = (flag: Flag) =>
+      path === "serve" && NODE_SETTINGS.some(({ name }) => name === flag.name);
+    return { path, command, flags: (await flagsOf(command)).filter((flag) => !isSetting(flag)) };
+  }));
+  // A flag that is the same in several commands is described once, if its name has no other such meaning.
+  const uses = Map.groupBy(all.flatMap(({ flags }) => flags), flagLine);
+  const repeated = [...uses.values()].filter(({ length }) => length > 1).map(([flag]) => flag!);
+  const shared = [...Map.groupBy(repeated, flagName).values()]
+    .flatMap((same) => same.length === 1 ? same.map(flagLine) : []).sort();
+  const lines = all.flatMap(({ path, command, flags }) => {
+    const { own = [], named = [] } = Object.groupBy(
+      flags,
+      (flag) => shared.includes(flagLine(flag)) ? "named" : "own",
+    );
+    return [
+      `- **\`${usageOf({ path, command })}\`**: ${quoted(command.summary)}`,
+      ...own.map((flag) => `  ${flagLine(flag)}`),
+      ...named.length === 0 ? [] : [`  - ${named.map(flagName).join(", ")}`],
+    ];
+  });
   return [
     "## Commands",
     "These are the commands of [`raftkv`](command-line.md). The `--help` of each has details " +
     "and examples. `serve` also takes the [settings](#settings).",
     lines,
+    "Flags without a description above:",
+    shared,
     "Every command takes these flags:",
     COMMON_FLAGS.map(flagLine),
   ];
+}
+
+function flagName({ name }: Flag): string {
+  return `\`--${name}\``;
 }
 
 function flagLine({ name, value, summary }: Flag): string {
@@ -154,7 +175,7 @@ async function metrics(): Promise<readonly Part[]> {
     "## Metrics",
     "A node serves these to [Prometheus](monitoring.md) at `/metrics`. The metrics of peers have " +
     "the label `peer`, and those of memory use `part`. Requests have `method` and `route`, and " +
-    "their counter also has `code`.",
+    "their counter also has `code`. A metric is a gauge unless it is marked.",
     ofStore,
     "With a [state machine of your own](guides/state-machines.md), these replace " +
     "`raftkv_memory_*` and `raftkv_mvcc_*`:",
@@ -167,7 +188,8 @@ async function metricLines(url: string, token: string): Promise<readonly string[
   const heads = (await kv.metrics()).matchAll(/^# HELP (\w+) (.+)\n# TYPE \w+ (\w+)/gm);
   return Array.from(
     heads,
-    ([, name, help = "", type]) => `- \`${name}\` (${type}): ${quoted(help)}`,
+    ([, name, help = "", type]) =>
+      `- \`${name}\`${type === "gauge" ? "" : ` (${type})`}: ${quoted(help)}`,
   ).sort();
 }
 
