@@ -138,14 +138,15 @@ async function leadFromFirstHost(cluster: ManualCluster): Promise<string> {
   return await until("the id of the store", async () => (await kv.status()).storeId);
 }
 
-/** Waits until the leader reports that its directory has all writes from before this call. */
+/** Waits until the first host, which leads, reports that its directory has all writes from before this call. */
 async function untilBackedUp(cluster: ManualCluster): Promise<void> {
-  await using kv = cluster.root();
+  await using kv = cluster.root({ endpoints: [`https://${HOSTS[0]}:8001`], discover: false });
   const startMs = performance.now();
   await until("the log to follow", async () => {
     const waitedMs = performance.now() - startMs;
-    const { nodes } = await kv.status();
-    return nodes.some(({ host }) => (host?.backups?.behindMs ?? Infinity) < waitedMs);
+    // Only a node's report on itself is current. Those of the others may be from before the writes.
+    const { nodes, nodeId } = await kv.status();
+    return (nodes.find(({ id }) => id === nodeId)?.host?.backups?.behindMs ?? Infinity) < waitedMs;
   });
 }
 

@@ -1,7 +1,7 @@
 // The cluster of docs/deployment.md on the hosts of a scenario, with its operator and a load.
 
 import { assert, assertEquals } from "@std/assert";
-import { type Client, connect, KvError } from "@raftkv/client";
+import { type Client, connect, type ConnectOptions, KvError } from "@raftkv/client";
 import { readBlocks } from "../../support/harness/checkout.ts";
 import { until } from "../../support/harness/until.ts";
 import { HOSTS, operate } from "../hosts.ts";
@@ -44,10 +44,11 @@ export class ManualCluster {
   }
 
   /** Returns a new client with the root token. */
-  root(): Client {
+  root(options: Partial<ConnectOptions> = {}): Client {
     const endpoints = HOSTS.map((host) => `https://${host}:8001`);
     const tls = { ca: this.read("pki/ca.crt") };
-    return connect({ endpoints, token: this.read("pki/root.token"), tls, timeoutMs: 60_000 });
+    const token = this.read("pki/root.token");
+    return connect({ endpoints, token, tls, timeoutMs: 60_000, ...options });
   }
 
   /** Kills the node of a host, and deletes its data directory. */
