@@ -318,3 +318,18 @@ Deno.test("the random delay of a lost message without retries is at most its int
   const messages = [{}, { losses: 1 }, { repeatMs: 1_000 }];
   assertEquals(messages.map(delayMsOf), [15_000, 63_000, 1_000]);
 });
+
+Deno.test("the lost run of a schedule returns without a random delay, since later times wait for it", async () => {
+  await using store = await WITHOUT_SOCKETS.openStore(PATIENT);
+  const root = ["raftkv:queue", "named", "cron:tick"];
+  const run = { value: new Date(0), backoffSchedule: [], losses: 1 };
+  await store.atomic().set([...root, "running", "dead", "00"], run)
+    .set([...root, "leases", "dead"], "1").commit();
+  await using kv = await WITHOUT_SOCKETS.openClient(store, { random: () => 0.999 });
+  const runs: number[] = [];
+  void kv.cron("tick", "0 0 1 1 *", ({ dueAt }) => void runs.push(dueAt.getTime()), {
+    onError() {},
+  });
+  await until("the run", () => runs.length > 0);
+  assertEquals(runs, [0]);
+});
