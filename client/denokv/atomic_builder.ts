@@ -4,7 +4,6 @@
 import { checkNoSurplusArgument, checkOptionNames } from "@raftkv/client/direct";
 import { fromHex, toHex } from "@raftkv/core/bytes";
 import {
-  type AtomicWrite,
   type AtomicWriteOutput,
   type Check,
   type Mutation,
@@ -33,7 +32,7 @@ import {
   parseEnqueueArguments,
   QUEUE_OPTIONS,
 } from "./queue/arguments.ts";
-import { type IdChange, writeWithIdChanges } from "./queue/ids.ts";
+import { type IdChange, writeWithIdChanges, type WriteWithIds } from "./queue/ids.ts";
 import type { Message } from "./queue/layout.ts";
 import { checkLimit, invalidRequestError, KV_LIMITS } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
@@ -54,9 +53,6 @@ interface PendingMessage {
   readonly message?: EncodedValueOrPromise;
   readonly options: KvEnqueueOptions;
 }
-
-/** A write without the changes of messages that have an id, and those changes. */
-type EncodedWrite = Required<Omit<AtomicWrite, "enqueue">> & { readonly ids: readonly IdChange[] };
 
 const NO_VALUE = { data: new Uint8Array(), encoding: 0 };
 
@@ -169,7 +165,7 @@ export class AtomicBuilder implements AtomicOperation {
       readonly messages: readonly PendingMessage[];
     },
     values: readonly (Awaited<EncodedValueOrPromise> | undefined)[],
-  ): EncodedWrite {
+  ): WriteWithIds {
     const { clock } = this.#database.connection;
     const mutations = changes.map((each, at) => encodeMutation(each, { value: values[at], clock }));
     const wakes = new Map<string, Mutation>();

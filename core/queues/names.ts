@@ -82,7 +82,7 @@ export function formatTimeKeyPart(dateMs: number): string {
   return new Date(Math.ceil(dateMs)).toISOString();
 }
 
-/** Where a key of the store lies in a queue. */
+/** The place of a key of the store in a queue. */
 interface PlaceInQueue {
   /** The name of the database. */
   readonly database: string;

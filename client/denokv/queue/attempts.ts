@@ -36,7 +36,7 @@ interface CountedAttempt {
   readonly dateMs: number;
 }
 
-/** What follows an attempt. Without either field, the message is done. */
+/** The state of a message after an attempt. Without either field, it is done. */
 interface Sequel {
   /** The message that waits again, for a retry or a repetition. */
   readonly next?: { readonly message: Message; readonly delayMs: number };

@@ -35,7 +35,10 @@ export interface IdChange {
   readonly dueMs: number;
 }
 
-type WriteWithIds = Required<Omit<AtomicWrite, "enqueue">> & { readonly ids: readonly IdChange[] };
+/** A write without the changes of messages that have an id, and those changes. */
+export type WriteWithIds = Required<Omit<AtomicWrite, "enqueue">> & {
+  readonly ids: readonly IdChange[];
+};
 
 /** The greatest number of mutations for one id. */
 const MUTATIONS_PER_ID = 3;

@@ -116,10 +116,11 @@ export class Reaper {
     const entries = queueEntriesIn((await connection.read([range]))[0]);
     const checks = [unchangedCheck(lease.key, lease)];
     const context = { ...this.#context, outbox: this.#outbox };
+    const { usesAttempt } = decodeLeaseTerms(lease);
     // A random delay of a schedule's run would hold back all its later times.
     const random = () => queue.isSchedule ? 0 : connection.random();
     const resultOf = (): AttemptResult =>
-      decodeLeaseTerms(lease).usesAttempt
+      usesAttempt
         ? { kind: "lost", isShared: entries.length > 1, random: random() }
         : { kind: "excused" };
     const outcomes = await Promise.all(

@@ -43,7 +43,7 @@ export interface ChangeCounts {
   readonly unreadable: number;
 }
 
-/** What to do with the selected messages, and how to follow the work. */
+/** The action for the selected messages, and the means to follow and end the work. */
 export interface ChangeOptions {
   /** `run` makes a message ready. A failed one gets all its attempts again. */
   readonly action: "run" | "discard";

@@ -22,7 +22,7 @@ export type MessageState = "failed" | "delayed";
 export interface MessagePage {
   /** The messages. */
   readonly messages: readonly QueueMessage[];
-  /** Where the next page begins. */
+  /** The position at which the next page begins. */
   readonly next: string | null;
 }
 
