@@ -91,8 +91,10 @@ function legalLoads(op: string, legal: Case): Load[] {
     isOnce,
     prepare: (store) =>
       Promise.all(
-        times(isOnce ? CLIENTS : 1, async () =>
-          senderOf(typeof fields === "function" ? await fields(store) : fields)),
+        times(
+          isOnce ? CLIENTS : 1,
+          async () => senderOf(typeof fields === "function" ? await fields(store) : fields),
+        ),
       ),
   }));
 }

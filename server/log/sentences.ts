@@ -212,7 +212,8 @@ type ClusterEventName =
     | "clocks"
     | "contents"
     | "cluster"
-    | "snapshot"}_${string}`
+    | "snapshot"
+  }_${string}`
   | `${string}_${"majority" | "founders"}`;
 
 function describeClusterEvent(

@@ -239,7 +239,7 @@ Deno.test("a warning of the linter fails its check", async () => {
     return run(Deno.execPath(), args, { cwd: CHECKOUT });
   };
   assertEquals((await lint("export const a = 1;")).code, 0);
-  const { code, stderr } = await lint("export const a = 1; const;");
+  const { code, stderr } = await lint("export const a;");
   assertStringIncludes(stderr, "warn: SyntaxError");
   assertEquals(code, 1);
 });
@@ -284,11 +284,10 @@ Deno.test("tests of Deno runtime bugs run on the pinned version on Linux, and on
   const runs = (version: string, isStrict: boolean, os = "linux") =>
     whyNoRuntimeTests(version, { isStrict, os }) === null;
   assertEquals(runs(DENO_PINNED, false, "darwin"), false);
-  assertEquals([runs(DENO_PINNED, false), runs("9.0.0", false), runs("9.0.0", true)], [
-    true,
-    false,
-    true,
-  ]);
+  assertEquals(
+    [runs(DENO_PINNED, false), runs("9.0.0", false), runs("9.0.0", true)],
+    [true, false, true],
+  );
 });
 
 Deno.test("the docs and the CI script all run npx with the pinned Deno version", () => {

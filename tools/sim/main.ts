@@ -15,8 +15,6 @@ switch (options.kind) {
     usageError("sim", options.reason);
     break;
   case "replay":
-    Deno.exit(await replay(options) ? 0 : 1);
-    break;
   case "batch":
-    Deno.exit(await runBatch(options) ? 0 : 1);
+    Deno.exit(await (options.kind === "replay" ? replay(options) : runBatch(options)) ? 0 : 1);
 }

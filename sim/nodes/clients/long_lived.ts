@@ -166,9 +166,8 @@ export class LongLivedClients {
     const result = await resultOrFailure(user.client.put(key, 1));
     const strays = site.straysMetBy(user.program.process);
     if (result instanceof Failure) {
-      const askedMs = user.startsMs.findLast((ms) =>
-        ms <= write.startMs - STRAY_GONE_DETECTION_MS
-      ) ?? 0;
+      const askedMs =
+        user.startsMs.findLast((ms) => ms <= write.startMs - STRAY_GONE_DETECTION_MS) ?? 0;
       const seesStray = strays.some(({ seenMs }) => !user.hasBegunAtRealStore || seenMs > askedMs);
       const hasTwoStores = seesStray || sawUnknownStore || user.seesUnknownStore();
       if (result.code === "different_clusters" && hasTwoStores) return;
@@ -198,10 +197,12 @@ export class LongLivedClients {
       const found = await resultOrFailure(Promise.all([curl.get(last.key), curl.get(next.key)]));
       if (found instanceof Failure || found[0] === null || !isSteady(leader)) continue;
       if (found[1] !== null) world.hit("a client keeps to its store beside another");
-      else {world.fail(
+      else {
+        world.fail(
           "oneStore",
           `${name} wrote ${last.key} to ${leader.name}, and ${next.key} elsewhere`,
-        );}
+        );
+      }
     }
   }
 

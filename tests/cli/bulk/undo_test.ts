@@ -107,10 +107,10 @@ Deno.test("an undoable del --prefix does not prompt, and reports how many TTL ke
     const { undoable, undo, revision } = JSON.parse(
       (await command("del --prefix a/ --json")).stdout,
     );
-    assertEquals([undoable, undo], [
-      true,
-      `raftkv rollback a/ --to ${revision - 1} --until ${revision}`,
-    ]);
+    assertEquals(
+      [undoable, undo],
+      [true, `raftkv rollback a/ --to ${revision - 1} --until ${revision}`],
+    );
   }));
 
 Deno.test("del --prefix warns that it cannot be undone when the store is nearly full or full", () =>
@@ -220,10 +220,13 @@ Deno.test(
   () =>
     withNode(async ({ kv, env }) => {
       const line = new TextEncoder().encode(`${fileOf(200)}\n`);
-      const stdinStream = new ReadableStream<Uint8Array>({
-        pull: (stream) =>
-          run.stderr.text.includes(SHORTENED) ? stream.close() : stream.enqueue(line),
-      }, { highWaterMark: 0 });
+      const stdinStream = new ReadableStream<Uint8Array>(
+        {
+          pull: (stream) =>
+            run.stderr.text.includes(SHORTENED) ? stream.close() : stream.enqueue(line),
+        },
+        { highWaterMark: 0 },
+      );
       await fill(kv, 200);
       const run: FakeSurroundings = new FakeSurroundings(["import", "-"], { env, stdinStream });
       assertEquals(await runProgram(run), 0);

@@ -152,12 +152,10 @@ Deno.test("the secrets of a bucket can be given as options", () => {
     backupSessionToken: "token",
   });
   const { key, accessKeyId, secretAccessKey, sessionToken } = config.backups!.bucket!;
-  assertEquals([key, accessKeyId, secretAccessKey, sessionToken], [
-    BACKUP_KEY,
-    "id",
-    "secret",
-    "token",
-  ]);
+  assertEquals(
+    [key, accessKeyId, secretAccessKey, sessionToken],
+    [BACKUP_KEY, "id", "secret", "token"],
+  );
 });
 
 Deno.test("the cluster secret can be given as secret, settings.secret or secretFile", () => {

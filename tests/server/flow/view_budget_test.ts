@@ -296,10 +296,10 @@ Deno.test("a read of the scratch file that fails for lack of memory is logged, b
   await node.overwrite();
   node.file.readError = Object.assign(new Error("Out of memory"), { code: "ENOMEM" });
   await assertRejects(backup.read, ApiError, "Out of memory");
-  assertEquals([node.failedReads.map(({ isDamage }) => isDamage), node.reads.damage], [
-    [false],
-    null,
-  ]);
+  assertEquals(
+    [node.failedReads.map(({ isDamage }) => isDamage), node.reads.damage],
+    [[false], null],
+  );
 });
 
 Deno.test("a snapshot that replaces one with damaged blocks does not use the scratch file", async () => {

@@ -25,14 +25,17 @@ class Pieces {
   readonly body: ReadableStream<Uint8Array>;
 
   constructor(count: number, failAt = Infinity) {
-    this.body = new ReadableStream({
-      pull: (controller) => {
-        if (this.made === failAt) throw new Error("The source broke");
-        if (this.made === count) return controller.close();
-        controller.enqueue(new Uint8Array(PIECE_BYTES).fill(this.made++));
+    this.body = new ReadableStream(
+      {
+        pull: (controller) => {
+          if (this.made === failAt) throw new Error("The source broke");
+          if (this.made === count) return controller.close();
+          controller.enqueue(new Uint8Array(PIECE_BYTES).fill(this.made++));
+        },
+        cancel: () => void (this.isCancelled = true),
       },
-      cancel: () => void (this.isCancelled = true),
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 }
 

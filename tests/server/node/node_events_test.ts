@@ -55,11 +55,10 @@ Deno.test("ReplicaObserver emits leader_elected once per leader and term, and le
 });
 
 Deno.test("a leader logs why it stepped down, even if it learns of the new leader at the same time", () => {
-  const changes = [{ leaderId: "n3", term: 1 }, {
-    leaderId: "n1",
-    term: 2,
-    stepDownReason: "later_term",
-  }];
+  const changes = [
+    { leaderId: "n3", term: 1 },
+    { leaderId: "n1", term: 2, stepDownReason: "later_term" },
+  ];
   assertEquals(eventsOf(changes)[1]!.map((event) => describeReport(eventToReport(event), "n3")), [
     "stepped down, and is in term 2: another member has begun a later term",
     "n1 leads in term 2",

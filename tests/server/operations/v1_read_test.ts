@@ -213,11 +213,10 @@ Deno.test("a key's ETag is its modRevision, and a matching If-None-Match gets 30
   const ask = (tag: string) => app.request("/v1/kv/a", { headers: { "if-none-match": tag } });
   for (const tag of ['"2"', 'W/"2"', '"1", "2"', "*"]) {
     const answer = await ask(tag);
-    assertEquals([answer.status, answer.headers.get("etag"), await answer.text()], [
-      304,
-      '"2"',
-      "",
-    ]);
+    assertEquals(
+      [answer.status, answer.headers.get("etag"), await answer.text()],
+      [304, '"2"', ""],
+    );
   }
   for (const tag of ['"3"', "2", '"22"']) assertEquals((await ask(tag)).status, 200);
 });

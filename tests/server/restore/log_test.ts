@@ -58,10 +58,10 @@ Deno.test(
     lab.requests.length = 0;
     await lab.world.sleep(120_000);
     const { behindMs = 0, failure } = await bucketStatus(lab);
-    assertEquals([Math.floor(behindMs / 10_000), failure], [
-      12,
-      'HTTP 503 SlowDown, in "s3://bucket/store"',
-    ]);
+    assertEquals(
+      [Math.floor(behindMs / 10_000), failure],
+      [12, 'HTTP 503 SlowDown, in "s3://bucket/store"'],
+    );
     assertLessOrEqual(lab.requests.length, 10);
     assertEquals(lab.one.events.filter(({ kind }) => kind === "backup_failed").length, 1);
     assertEquals((await lab.catalog(IN_DIRECTORY, store)).spans.at(-1)?.revision, revision);

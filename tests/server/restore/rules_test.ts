@@ -112,9 +112,11 @@ Deno.test(
     lab.startAll([first, second], { ...IN_BUCKET, RESTORE }, { list: lab.trio });
     lab.startAll([third], { ...IN_BUCKET, RESTORE }, { list: [second, third] });
     await lab.until(() => lab.trio.every(({ waitsFor }) => waitsFor.includes("lists the members")));
-    lab.startAll([third], { ...IN_BUCKET, RESTORE: `${RESTORE}@${await lab.moment()}` }, {
-      list: lab.trio,
-    });
+    lab.startAll(
+      [third],
+      { ...IN_BUCKET, RESTORE: `${RESTORE}@${await lab.moment()}` },
+      { list: lab.trio },
+    );
     await lab.until(() => lab.trio.every(({ waitsFor }) => waitsFor.includes("has another value")));
     assertEquals(lab.trio.flatMap(({ files }) => files), []);
   }),

@@ -155,11 +155,12 @@ Deno.test(
       for (const _ of ids) {
         const { result, error } = await client.next();
         if (result !== undefined) done++;
-        else {assertEquals([error.code, error.outcome, error.retryable], [
-            "overloaded",
-            "not_applied",
-            true,
-          ]);}
+        else {
+          assertEquals(
+            [error.code, error.outcome, error.retryable],
+            ["overloaded", "not_applied", true],
+          );
+        }
       }
       assertEquals([done, service.proposals.length], [8, 8]);
       assertEquals(resultOf(await client.ask({ op: "increment", id: 99, key: "n" })).value, "9");

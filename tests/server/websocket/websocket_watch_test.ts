@@ -40,9 +40,7 @@ rules(
       await writer.ask({
         op: "txn",
         id: 7,
-        success: [{ put: { key: "b", value: 2 } }, {
-          delete: { key: "a1" },
-        }],
+        success: [{ put: { key: "b", value: 2 } }, { delete: { key: "a1" } }],
       }),
     );
     const kv = { key: "a1", value: 1, createRevision: 2, modRevision: 2, version: 1 };

@@ -50,11 +50,11 @@ export const TRUTHFUL_STEPS: NodeSteps = {
   },
 
   async "a value that has just stopped being JSON or YAML is not saved without a question"(scene) {
-    const edits = [['{ "a": 1 }', '"a": 1 }', 1], ["a: 1\nb: 2\n", "a 1\nb: 2\n", 1], [
-      "a: 1\nb: 2\nc: 3\n",
-      'a: 1\nb: "2\nc: 3\n',
-      2,
-    ]] as const;
+    const edits = [
+      ['{ "a": 1 }', '"a": 1 }', 1],
+      ["a: 1\nb: 2\n", "a 1\nb: 2\n", 1],
+      ["a: 1\nb: 2\nc: 3\n", 'a: 1\nb: "2\nc: 3\n', 2],
+    ] as const;
     for (const [at, [stored, typed, line]] of edits.entries()) {
       await retype(scene, `plain-${at}`, [stored, typed]);
       await scene.page.click("Save");

@@ -49,7 +49,11 @@ export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }):
         />
         {backupTargetsOf(status).map(({ isBucket, behindMs, failure, path }) =>
           behindMs !== undefined && (
-            <LabeledValue name={isBucket ? "Bucket" : "Backup directory"} note={failure ?? path}>
+            <LabeledValue
+              key={`${isBucket}`}
+              name={isBucket ? "Bucket" : "Backup directory"}
+              note={failure ?? path}
+            >
               {describeLag(behindMs)}
             </LabeledValue>
           )

@@ -173,10 +173,10 @@ Deno.test("snapshot restore rejects a non-empty data directory", () =>
     await Deno.mkdir(data);
     await Deno.writeTextFile(`${data}/notes`, "");
     const { code, stderr } = await raftkv(["snapshot", "restore", file, ...args]);
-    assertEquals([code, stderr], [
-      1,
-      `error: Cannot use data directory "${data}": It is not empty: "notes" is in it\n`,
-    ]);
+    assertEquals(
+      [code, stderr],
+      [1, `error: Cannot use data directory "${data}": It is not empty: "notes" is in it\n`],
+    );
     await Deno.remove(`${data}/notes`);
     assertEquals((await raftkv(["snapshot", "restore", file, ...args])).code, 0);
     const again = await raftkv(["snapshot", "restore", file, ...args]);

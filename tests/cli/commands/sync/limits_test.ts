@@ -60,10 +60,10 @@ Deno.test(
 
       // In JSON these are twice as large as the quota allows.
       using escaped = folderOf(manyFiles(9, "\n".repeat(400_000)));
-      assertEquals([
-        (await command(`sync ${escaped.path} shop/ --allow-non-atomic`)).code,
-        await kv.count(),
-      ], [0, 9]);
+      assertEquals(
+        [(await command(`sync ${escaped.path} shop/ --allow-non-atomic`)).code, await kv.count()],
+        [0, 9],
+      );
     }, SMALL_STORE),
 );
 

@@ -62,10 +62,10 @@ async function namesAtNode(
 ): Promise<string[]> {
   const file = (path: string) => ({ path, source: path });
   const own = { cert: file(site.path("n1.crt")), key: file(site.path("n1.key")) };
-  using credentials = new Credentials({
-    secret: null,
-    tls: { ...own, ca: file(`${directory}/ca.crt`), mode: "mutual" },
-  }, { clock: systemHost.clock });
+  using credentials = new Credentials(
+    { secret: null, tls: { ...own, ca: file(`${directory}/ca.crt`), mode: "mutual" } },
+    { clock: systemHost.clock },
+  );
   await using owned = new AsyncDisposableStack();
   const listener = listen({
     host: systemHost,

@@ -33,14 +33,17 @@ function refusalOf(options: Partial<OpenOptions>, variables: Variables | null = 
 }
 
 Deno.test("a variable overrides the option of a member", () => {
-  const config = configOf({ ...PLACE, heartbeatMs: 50, quotaBytes: "8MiB" }, {
-    RAFTKV_DATA: "other",
-    RAFTKV_HEARTBEAT_MS: "60ms",
-    RAFTKV_SECRET: SECRET,
-    RAFTKV_ROOT_TOKEN: ROOT_TOKEN,
-    RAFTKV_JOIN: "https://a.test:1",
-    RAFTKV_REPLACES: "n3",
-  });
+  const config = configOf(
+    { ...PLACE, heartbeatMs: 50, quotaBytes: "8MiB" },
+    {
+      RAFTKV_DATA: "other",
+      RAFTKV_HEARTBEAT_MS: "60ms",
+      RAFTKV_SECRET: SECRET,
+      RAFTKV_ROOT_TOKEN: ROOT_TOKEN,
+      RAFTKV_JOIN: "https://a.test:1",
+      RAFTKV_REPLACES: "n3",
+    },
+  );
   const { dataDirectory, timing, quotaBytes, secret, rootToken, replaces } = config;
   assertEquals(
     [dataDirectory, timing.heartbeatMs, quotaBytes, secret, rootToken, replaces],
