@@ -66,6 +66,7 @@ export {
 export type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
 export type { NodeIdentity } from "@raftkv/storage";
 export { recoveredMembers } from "./node/recovered_state.ts";
+export type { SettingNames } from "./config/setting_names.ts";
 export { derivedTlsOf, type TlsMode } from "./config/tls_settings.ts";
 export { timingOf } from "./config/timing.ts";
 export { repeat, sleep } from "./host/clock.ts";

@@ -184,7 +184,7 @@ function causeTextOf(error: unknown): string {
 }
 
 function tlsHint(error: unknown): string {
-  return explainTlsFailure(causeTextOf(error), "command") ?? "";
+  return explainTlsFailure(causeTextOf(error), null) ?? "";
 }
 
 function isConnectionRefused(error: unknown): boolean {

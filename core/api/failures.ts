@@ -228,7 +228,8 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   ),
   quota_exceeded: nonRetryableRow(
     507,
-    "The store has reached its memory quota; delete keys, revoke leases or raise `--quota-bytes`.",
+    "The store has reached its memory quota; delete keys, revoke leases or raise `--quota-bytes` " +
+      "(the option `quotaBytes`).",
   ),
   internal: {
     status: 500,

@@ -11,12 +11,23 @@ export function fieldOf(name: string): string {
   return name.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }
 
+/** The settings whose option is not named like their field. */
+export const IRREGULAR_OPTIONS: Readonly<Record<string, string>> = {
+  data: "directory",
+  cluster: "members",
+};
+
+/** Returns the option of an embedded node for a setting. */
+export function optionOf(name: string): string {
+  return IRREGULAR_OPTIONS[name] ?? fieldOf(name);
+}
+
 /**
- * Returns a setting's flag, followed by its environment variable and its embedded-node option. The
- * remedy of a health finding gives all three, because a node's status does not say how the node is
- * configured.
+ * Returns a setting's flag, followed by its environment variable and its embedded-node option. A
+ * message gives all three if its writer cannot know how the node is configured, as in the remedy of
+ * a health finding.
  */
 export function describeFlagEnvAndOption(flag: `--${string}`): string {
   const name = flag.slice(2);
-  return `${flag} (${variableOf(name)}, or the option ${fieldOf(name)})`;
+  return `${flag} (${variableOf(name)}, or the option ${optionOf(name)})`;
 }

@@ -25,6 +25,7 @@ import {
 import { deriveMemberToken, hashToken } from "./tokens.ts";
 import { repeat } from "../host/clock.ts";
 import type { Clock, Timer } from "../host/host.ts";
+import { FLAG_NAMES, type SettingNames } from "../config/setting_names.ts";
 
 /** The credentials that are read from files, by the names that events use for them. */
 interface ReloadableCredentials {
@@ -87,21 +88,26 @@ export class Credentials implements Disposable {
    */
   #faults: readonly string[] = [];
   #builtInByHash: ReadonlyMap<string, string> | null = null;
+  readonly #secretSetting: Parameters<typeof secretsWithCa>[1];
   readonly #derived = new DerivedCertificates();
   /** The hosts of a derived certificate that the settings lack; null for any other certificate. */
   readonly #foundHosts: Set<string> | null;
 
   /** @throws {ConfigError} if a file cannot be used */
-  constructor(config: SecurityConfig & { readonly tls?: TlsConfig }, options: CredentialsOptions) {
+  constructor(
+    config: SecurityConfig & { readonly tls?: TlsConfig; readonly names?: SettingNames },
+    options: CredentialsOptions,
+  ) {
     const { clock, onEvent = () => {} } = options;
-    const { secret, secretFile, rootToken = null, rootTokenFile, tls } = config;
+    const { secret, secretFile, rootToken = null, rootTokenFile, tls, names = FLAG_NAMES } = config;
+    this.#secretSetting = { source: secretFile?.source ?? names.sourceOf("secret"), names };
     const isDerived = derivedTlsOf(config) !== null;
     this.#foundHosts = isDerived ? new Set() : null;
     const read = this.#readers = {
       certificates: () => tls === undefined ? null : this.#readCertificates(tls),
       secret: () => {
         const all = secretFile ? readSecrets(secretFile) : secret === null ? [] : [secret];
-        if (isDerived) secretsWithCa(all, secretFile?.source ?? "RAFTKV_SECRET");
+        if (isDerived) secretsWithCa(all, this.#secretSetting);
         return all;
       },
       "root token": () => rootTokenFile === undefined ? rootToken : readToken(rootTokenFile),
@@ -232,7 +238,7 @@ export class Credentials implements Disposable {
 
   #readCertificates(tls: TlsConfig): Certificates {
     if (!("hosts" in tls)) return readServerCertificates(tls);
-    const secrets = secretsWithCa(this.secrets, "secret");
+    const secrets = secretsWithCa(this.secrets, this.#secretSetting);
     const own = this.#derived.of(secrets, [...tls.hosts, ...this.#foundHosts!]);
     if (tls.ca === null) return own;
     return fittingInHandshake({ ...own, ca: own.ca + readChain(tls.ca) }, tls.ca);

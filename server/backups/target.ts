@@ -3,6 +3,7 @@
 
 import { join } from "node:path";
 import { errorMessageOf } from "@raftkv/core";
+import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names";
 
 /** The top of a target, or its folder of log pieces. */
 export type Folder = "" | "log/";
@@ -85,7 +86,11 @@ export function describeTargetFailure(error: unknown): string {
   // On Windows, only the name of the error shows this cause.
   const isFile = error instanceof Error &&
     (error.name === "NotADirectory" || "code" in error && error.code === "ENOTDIR");
-  if (isFile) return "Not a directory: --backup-dir names a file, or a path below one";
+  if (isFile) {
+    return `Not a directory: ${
+      describeFlagEnvAndOption("--backup-dir")
+    } names a file, or a path below one`;
+  }
   // Deno appends the system call and the path.
   return errorMessageOf(error).split(/: \w+ '/)[0]!;
 }

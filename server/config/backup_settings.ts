@@ -38,7 +38,10 @@ export function readBackupConfig(
   if (directory === null && bucket === null) return null;
   if (/^s3:/i.test(directory ?? "")) {
     const source = reader.sourceOf(BACKUP_SETTINGS.backupDir);
-    throw new ConfigError(source, "Expected a directory: For a bucket, set --backup-url");
+    throw new ConfigError(
+      source,
+      `Expected a directory: For a bucket, set ${reader.names.of("backup-url")}`,
+    );
   }
   if (directory !== null && (resolve(directory) + sep).startsWith(resolve(dataDirectory) + sep)) {
     throw new ConfigError(

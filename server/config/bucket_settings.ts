@@ -5,10 +5,10 @@ import {
   filePathSetting,
   type Setting,
   type SettingReader,
-  variableOf,
 } from "./config_sources.ts";
 import { type NamedFile, readText, unexpectedContentError } from "./credential_files.ts";
 import type { BucketAddress } from "../host/bucket.ts";
+import type { SettingId } from "./variables.ts";
 
 /** A bucket, with the secrets for it. Each of them is a value, or a file that may change. */
 export interface BucketConfig extends Omit<BucketAddress, "credentials"> {
@@ -91,18 +91,23 @@ type SecretField = `backup${"Key" | "AccessKeyId" | "SecretAccessKey" | "Session
  */
 export function readBucketConfig(reader: SettingReader): BucketConfig | null {
   const { backupUrl, backupEndpoint, backupRegion } = BUCKET_SETTINGS;
+  const { names } = reader;
   const url = reader.read(backupUrl);
   if (url === null) {
     // Otherwise an unset variable would leave a store without the copy that its operator relies on.
     const stray = Object.values(BUCKET_SETTINGS).find((each) => reader.quote(each) !== null);
     if (stray === undefined) return null;
-    throw new ConfigError(reader.sourceOf(stray), "It has no effect without --backup-url");
+    throw new ConfigError(
+      reader.sourceOf(stray),
+      `It has no effect without ${names.of("backup-url")}`,
+    );
   }
   const required = (field: SecretField, advice = "") => {
-    const { name } = BUCKET_SETTINGS[field];
     const secret = readSecretSetting(reader, field);
     if (secret !== null) return secret;
-    const reason = `A bucket needs ${variableOf(name)} or --${name}-file${advice}`;
+    const [value, file] = [BUCKET_SETTINGS[field], BUCKET_SETTINGS[`${field}File`]]
+      .map(({ name }) => names.of(name as SettingId));
+    const reason = `A bucket needs ${value} or ${file}${advice}`;
     throw new ConfigError(reader.sourceOf(backupUrl), reason);
   };
   const region = reader.read(backupRegion) ?? REGION_DEFAULT;
@@ -127,7 +132,8 @@ function readSecretSetting(reader: SettingReader, field: SecretField): string | 
   if (path === null) return value;
   const file = { path, source: reader.sourceOf(fileSetting) };
   if (value !== null) {
-    throw new ConfigError(file.source, `${reader.sourceOf(BUCKET_SETTINGS[field])} is set too`);
+    const other = reader.names.quote(reader.sourceOf(BUCKET_SETTINGS[field]));
+    throw new ConfigError(file.source, `${other} is set too`);
   }
   currentValueOf(file, field);
   return file;

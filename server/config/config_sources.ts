@@ -3,6 +3,8 @@
 import { fieldOf, variableOf } from "@raftkv/core/api/setting-names";
 import { parseDuration, UNIT_MS } from "@raftkv/core/duration";
 import { parseSize } from "./size_units.ts";
+import { FLAG_NAMES, SettingNames } from "./setting_names.ts";
+import type { SettingId } from "./variables.ts";
 
 export { fieldOf, variableOf };
 
@@ -17,6 +19,23 @@ export interface ConfigSources {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The configuration file, or null if there is none. */
   readonly file: ConfigFile | null;
+  /** The settings of a program that embeds the node. They override all others. */
+  readonly program?: ProgramSettings;
+}
+
+/** The settings that a program has given. */
+export interface ProgramSettings {
+  /** By the id of each setting: the name under which it was given, and its value as in a flag. */
+  readonly given: ReadonlyMap<string, { readonly source: string; readonly text: string }>;
+  /** How messages name a setting that it has not given. */
+  readonly style: "options" | "variables";
+}
+
+/** Returns the names that the messages of a node give to its settings. */
+export function settingNamesOf(program: ProgramSettings | undefined): SettingNames {
+  if (program === undefined) return FLAG_NAMES;
+  const written = program.given.entries().map(([id, { source }]) => [id, source] as const);
+  return new SettingNames(program.style, new Map(written));
 }
 
 /** The content of a configuration file. */
@@ -149,6 +168,8 @@ export function byteSizeSetting(options: Parameters<typeof integerSetting>[0]): 
 
 /** Reads settings from their sources. */
 export class SettingReader {
+  /** The names of the settings in messages. */
+  readonly names: SettingNames;
   readonly #sources: ConfigSources;
   readonly #fields: ReadonlyMap<string, unknown>;
 
@@ -160,6 +181,7 @@ export class SettingReader {
    */
   constructor(sources: ConfigSources, settings: readonly Setting<unknown>[]) {
     this.#sources = sources;
+    this.names = settingNamesOf(sources.program);
     this.#fields = sources.file === null ? new Map() : parseFile(sources.file, settings);
   }
 
@@ -184,7 +206,8 @@ export class SettingReader {
    * the file, or `default of --NAME`.
    */
   sourceOf(setting: Setting<unknown>): string {
-    return this.#find(setting)?.source ?? `default of --${setting.name}`;
+    return this.#find(setting)?.source ??
+      `default of ${this.names.sourceOf(setting.name as SettingId)}`;
   }
 
   /** Returns the value of a setting as JSON, for a message; null if no source has it. */
@@ -197,7 +220,9 @@ export class SettingReader {
   }
 
   #find({ name, isSecret }: Setting<unknown>): { source: string; given: unknown } | null {
-    const { flags, env, file } = this.#sources;
+    const { flags, env, file, program } = this.#sources;
+    const option = program?.given.get(name);
+    if (option !== undefined) return { source: option.source, given: option.text };
     const flag = flags[name];
     if (flag !== undefined && isSecret !== true) return { source: `--${name}`, given: flag };
     const variable = env[variableOf(name)];

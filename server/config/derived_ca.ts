@@ -7,6 +7,7 @@
 import { type CertAndKey, deriveAuthority, type DerivedAuthority } from "@raftkv/transport/issue";
 import { ConfigError } from "./config_sources.ts";
 import { type Certificates, secretsIn } from "./credential_files.ts";
+import { FLAG_NAMES, type SettingNames } from "./setting_names.ts";
 
 /** Anyone who reaches a port can test guesses against its certificate, without the node. */
 const CA_SECRET_CHARACTERS_MIN = 32;
@@ -31,7 +32,9 @@ export function deriveCa(secret: string): string {
  * @throws {ConfigError} as {@linkcode secretsWithCa}
  */
 export function deriveCaOfSecrets(secrets: readonly string[], source: string): string {
-  return secretsWithCa(secrets, source).map((secret) => deriveAuthority(secret).cert).join("");
+  return secretsWithCa(secrets, { source, names: FLAG_NAMES }).map((secret) =>
+    deriveAuthority(secret).cert
+  ).join("");
 }
 
 /** Whether a secret is long enough for a CA. */
@@ -45,14 +48,19 @@ export function hasCa(secret: string): boolean {
  *
  * @throws {ConfigError} if the first secret has none, or there are too many
  */
-export function secretsWithCa(texts: readonly string[], source: string): readonly string[] {
+export function secretsWithCa(
+  texts: readonly string[],
+  { source, names }: { readonly source: string; readonly names: SettingNames },
+): readonly string[] {
   const secrets = texts.flatMap(secretsIn).map((line) => line.trim());
   if (!hasCa(secrets[0] ?? "")) {
     throw new ConfigError(
       source,
       `To derive certificates, the secret needs at least ${CA_SECRET_CHARACTERS_MIN} random ` +
-        "characters, as from openssl rand -hex 32. A running cluster keeps its --tls-cert, or " +
-        "--tls-mode off, until you have changed its secret",
+        "characters, as from openssl rand -hex 32. A running cluster keeps its " +
+        `${names.of("tls-cert")}, or ${
+          names.of("tls-mode", "off")
+        }, until you have changed its secret`,
     );
   }
   if (secrets.length <= CA_SECRETS_MAX) return secrets.filter(hasCa);

@@ -12,12 +12,15 @@ import { hostnameOf, type Origins } from "./origins.ts";
 export class HostNames {
   readonly #origins: Origins;
   readonly #allowsAny: boolean;
+  readonly #setting: string;
   /** The URLs and origins in the settings, whose hosts are allowed. */
   readonly #urls: readonly string[];
   /** The last host that passed. Most requests repeat it, and need not parse any URL. */
   #passed: { readonly host: string; readonly members: readonly Member[] } | null = null;
 
-  constructor({ allowUnauthenticated = [], corsOrigins, members }: NodeConfig, origins: Origins) {
+  constructor(config: NodeConfig, origins: Origins) {
+    const { allowUnauthenticated = [], corsOrigins, members, names } = config;
+    this.#setting = names.of("allow-unauthenticated");
     this.#origins = origins;
     this.#allowsAny = origins.hasAny || allowUnauthenticated.includes(ANY_HOST);
     this.#urls = [...corsOrigins, ...members.map(({ url }) => url)];
@@ -43,7 +46,7 @@ export class HostNames {
     return new ApiError(
       "forbidden_origin",
       "While authentication is off, this node responds only under its own host names: " +
-        `To allow "${name ?? host}", add it to --allow-unauthenticated`,
+        `To allow "${name ?? host}", add it to ${this.#setting}`,
     );
   }
 }

@@ -5,5 +5,11 @@
  * @module
  */
 
-export { fieldOf, SettingReader, withoutUrlPassword } from "./config_sources.ts";
+export {
+  fieldOf,
+  type ProgramSettings,
+  settingNamesOf,
+  SettingReader,
+  withoutUrlPassword,
+} from "./config_sources.ts";
 export { parseSize } from "./size_units.ts";

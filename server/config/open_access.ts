@@ -2,6 +2,7 @@
 
 import type { Setting } from "./config_sources.ts";
 import { isLoopback } from "./listen_address.ts";
+import type { SettingNames } from "./setting_names.ts";
 
 /** The value of `--allow-unauthenticated` that allows every host name. */
 export const ANY_HOST = "*";
@@ -34,13 +35,13 @@ export function requiresTokensAtAddress({ host, allowUnauthenticated }: AccessCo
  * if it does not.
  */
 export function tokenRequirementOf(
-  config: AccessConfig & { readonly appToken?: string },
+  config: AccessConfig & { readonly appToken?: string; readonly names: SettingNames },
 ): string | null {
   if (config.allowUnauthenticated !== undefined) return null;
-  const unless = "requires tokens, unless it has";
-  if (config.appToken !== undefined) return `The member of an app ${unless} allowUnauthenticated`;
+  const unless = `requires tokens, unless it has ${config.names.of("allow-unauthenticated")}`;
+  if (config.appToken !== undefined) return `The member of an app ${unless}`;
   if (!requiresTokensAtAddress(config)) return null;
-  return `A node that listens beyond loopback ${unless} --allow-unauthenticated`;
+  return `A node that listens beyond loopback ${unless}`;
 }
 
 /** Whoever writes `off` or `false` takes the setting for a switch, and does not want an open node. */

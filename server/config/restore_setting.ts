@@ -50,5 +50,6 @@ export function readRestoreConfig(
   const wrong = (reason: string) => new ConfigError(reader.sourceOf(RESTORE_SETTING), reason);
   if (!hasDirectory) throw wrong("A restore needs a data directory");
   if (restore.isFile || hasTarget) return { restore };
-  throw wrong("Set --backup-url or --backup-dir to the place that has the backups of this store");
+  const targets = `${reader.names.of("backup-url")} or ${reader.names.of("backup-dir")}`;
+  throw wrong(`Set ${targets} to the place that has the backups of this store`);
 }

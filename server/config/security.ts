@@ -9,6 +9,7 @@ import {
 } from "./credential_files.ts";
 import { ALLOW_UNAUTHENTICATED_SETTING } from "./open_access.ts";
 import { ROOT_TOKEN_SETTING } from "./root_token.ts";
+import type { SettingNames } from "./setting_names.ts";
 
 /** The credentials of a node. It reads the files again when they change. */
 export interface SecurityConfig {
@@ -54,6 +55,11 @@ export const SECURITY_SETTINGS = {
   allowUnauthenticated: ALLOW_UNAUTHENTICATED_SETTING,
 } as const;
 
+/** Returns the words for the cluster secret, with the settings that give it. */
+export function describeSecret(names: SettingNames): string {
+  return `cluster secret (${names.of("secret")} or ${names.of("secret-file")})`;
+}
+
 /**
  * Reads the settings for the cluster secret and the root token.
  *
@@ -63,13 +69,13 @@ export function readSecurity(reader: SettingReader): SecurityConfig {
   const secret = reader.read(SECURITY_SETTINGS.secret);
   const secretFile = readFilePathSetting(reader, SECURITY_SETTINGS.secretFile);
   if (secret !== null && secretFile !== null) {
-    const other = reader.sourceOf(SECURITY_SETTINGS.secret);
+    const other = reader.names.quote(reader.sourceOf(SECURITY_SETTINGS.secret));
     throw new ConfigError(secretFile.source, `${other} also sets a secret`);
   }
   const rootTokenFile = readFilePathSetting(reader, SECURITY_SETTINGS.rootTokenFile);
   const rootToken = reader.read(SECURITY_SETTINGS.rootToken);
   if (rootToken !== null && rootTokenFile !== null) {
-    const other = reader.sourceOf(SECURITY_SETTINGS.rootToken);
+    const other = reader.names.quote(reader.sourceOf(SECURITY_SETTINGS.rootToken));
     throw new ConfigError(rootTokenFile.source, `${other} also sets a root token`);
   }
   const allowUnauthenticated = reader.read(SECURITY_SETTINGS.allowUnauthenticated);

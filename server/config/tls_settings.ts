@@ -12,6 +12,8 @@ import {
 import { type NamedFile, readFilePathSetting, type TlsFiles } from "./credential_files.ts";
 import { LOOPBACK_HOSTS, parseCertificateHosts } from "./certificate_hosts.ts";
 import { isLoopback, urlOfAddress } from "./listen_address.ts";
+import { describeSecret } from "./security.ts";
+import type { SettingNames } from "./setting_names.ts";
 
 /**
  * The connections that a node serves, apart from health probes. `off`: only plain ones. `optional`: with
@@ -62,11 +64,14 @@ export const TLS_SETTINGS = {
   tlsCa: filePathSetting("tls-ca", "CA certificates for verifying peers and clients"),
 } as const;
 
-/** The ways on for a node whose cluster or clients may use plain text. */
-export const PLAIN_TEXT_REMEDIES: string =
-  "To keep plain text, as behind a mesh or a proxy that ends TLS, set --tls-mode off. To add TLS " +
-  "to a cluster without it: (1) restart each node with --tls-mode optional; (2) give the clients https " +
-  "URLs and the output of raftkv ca; (3) restart each node with https URLs and --tls-mode required";
+/** Returns the ways on for a node whose cluster or clients may use plain text. */
+export function plainTextRemedies(names: SettingNames): string {
+  const [off, optional, required] = ["off", "optional", "required"]
+    .map((mode) => names.of("tls-mode", mode));
+  return `To keep plain text, as behind a mesh or a proxy that ends TLS, set ${off}. To add TLS ` +
+    `to a cluster without it: (1) restart each node with ${optional}; (2) give the clients https ` +
+    `URLs and the output of raftkv ca; (3) restart each node with https URLs and ${required}`;
+}
 
 /** The addresses of a node, and whether it has peers and a secret, from its other settings. */
 interface NodeAddresses {
@@ -97,13 +102,20 @@ export function readTls(reader: SettingReader, node: NodeAddresses): TlsConfig |
   const mode = given ?? (isLocal && file === null ? "off" : "required");
   const wrong = (reason: string) =>
     new ConfigError(file?.source ?? reader.sourceOf(tlsMode), reason);
+  const { names } = reader;
+  const [off, pair] = [
+    names.of("tls-mode", "off"),
+    `${names.of("tls-cert")} and ${names.of("tls-key")}`,
+  ];
   if (mode === "off") {
     if (file === null) return null;
-    throw wrong("With --tls-mode off, the node uses no certificates");
+    throw wrong(`With ${off}, the node uses no certificates`);
   }
-  if ((cert === null) !== (key === null)) throw wrong("TLS needs both --tls-cert and --tls-key");
+  if ((cert === null) !== (key === null)) throw wrong(`TLS needs both ${pair}`);
   if (ca === null && (mode === "mutual" || (cert !== null && node.hasPeers))) {
-    throw wrong("To check the certificates of peers or clients, the node needs --tls-ca");
+    throw wrong(
+      `To check the certificates of peers or clients, the node needs ${names.of("tls-ca")}`,
+    );
   }
   const { url, hasPeers } = node;
   const common = { ca, mode, use: { isServer: true, isClient: hasPeers, url } };
@@ -113,10 +125,7 @@ export function readTls(reader: SettingReader, node: NodeAddresses): TlsConfig |
   }
   if (mode !== "optional") refuseHttpUrls(reader, node);
   if (!node.hasSecret) {
-    throw wrong(
-      "TLS needs a cluster secret (RAFTKV_SECRET or --secret-file), or --tls-cert and --tls-key. " +
-        "For plain text, set --tls-mode off",
-    );
+    throw wrong(`TLS needs a ${describeSecret(names)}, or ${pair}. For plain text, set ${off}`);
   }
   const own = [url, urlOfAddress({ host: node.host, port: 0 })]
     .flatMap((each) => each !== null && URL.canParse(each) ? bareHostOfUrl(each) : []);
@@ -134,7 +143,9 @@ function refuseHttpUrls(reader: SettingReader, { urls }: NodeAddresses): void {
     if (plain === undefined) continue;
     throw new ConfigError(
       reader.sourceOf(setting),
-      `The node requires TLS, so use https in place of "${plain}". ${PLAIN_TEXT_REMEDIES}`,
+      `The node requires TLS, so use https in place of "${plain}". ${
+        plainTextRemedies(reader.names)
+      }`,
     );
   }
 }

@@ -10,8 +10,12 @@ import { closestString } from "@raftkv/core/closest-string";
 
 const PREFIX = "RAFTKV_";
 
-const BUCKET_SECRET_NAMES = ["key", "access-key-id", "secret-access-key", "session-token"]
-  .flatMap((name) => [`backup-${name}`, `backup-${name}-file`]);
+const BUCKET_SECRETS = (["key", "access-key-id", "secret-access-key", "session-token"] as const)
+  .map((name) => `backup-${name}` as const);
+const BUCKET_SECRET_NAMES = BUCKET_SECRETS.flatMap((name) => [name, `${name}-file` as const]);
+
+/** The settings with `isSecret`, which have no flag. */
+export const SECRET_SETTING_IDS: readonly string[] = ["secret", "root-token", ...BUCKET_SECRETS];
 
 /** The names of `NODE_SETTINGS`. A test finds one that is missing here. */
 const SETTING_NAMES = [
@@ -65,7 +69,10 @@ const SETTING_NAMES = [
   "etcd-request-bytes-max",
   "etcd-open-member-list",
   "etcd-unasked-progress",
-];
+] as const;
+
+/** The id of a node's setting: the name of its flag, without the dashes. */
+export type SettingId = typeof SETTING_NAMES[number];
 
 /** The variables that a user sets: those of a node, of `raftkv serve`, and of clients. */
 const INPUT_VARIABLES = [

@@ -3,9 +3,8 @@
 
 import { errorMessageOf } from "@raftkv/core";
 import { describeMemory } from "@raftkv/core/api";
-import type { NodeEvent } from "@raftkv/server";
+import type { NodeConfig, NodeEvent, SettingNames } from "@raftkv/server";
 import { describeAwaitedFounders, describeUnreachableVoters } from "@raftkv/server/log";
-import type { FlagRewriter } from "./wording.ts";
 
 /**
  * An episode of internal errors ends after this long without one, since no event marks its end. The
@@ -31,15 +30,15 @@ const PROBLEMS_ENDED_BY_EVENT: Partial<Record<NodeEvent["kind"], readonly NodeEv
 
 /** Turns the events of an embedded node into console warnings, and suppresses repeats. */
 export class DefaultWarnings {
-  readonly #wording: FlagRewriter;
+  readonly #names: SettingNames;
   readonly #place: string;
   readonly #reportedProblems = new Set<NodeEvent["kind"]>();
   readonly #errors = new Set<string>();
   #lastErrorMs = -Infinity;
 
-  /** @param directory The data directory, which tells several stores of a program apart. */
-  constructor(wording: FlagRewriter, directory: string | null) {
-    this.#wording = wording;
+  constructor({ names, dataDirectory: directory }: Pick<NodeConfig, "names" | "dataDirectory">) {
+    this.#names = names;
+    // The directory tells several stores of a program apart.
     this.#place = directory === null ? "" : ` (data directory "${directory}")`;
   }
 
@@ -58,7 +57,7 @@ export class DefaultWarnings {
     for (const kind of PROBLEMS_ENDED_BY_EVENT[event.kind] ?? []) {
       this.#reportedProblems.delete(kind);
     }
-    const text = describeProblem(event, this.#wording);
+    const text = describeProblem(event, this.#names);
     if (text === null || this.#reportedProblems.has(event.kind)) return null;
     this.#reportedProblems.add(event.kind);
     // Do not warn again if a full store shrinks to nearly full.
@@ -78,12 +77,12 @@ export class DefaultWarnings {
   }
 }
 
-function describeProblem(event: NodeEvent, wording: FlagRewriter): string | null {
+function describeProblem(event: NodeEvent, names: SettingNames): string | null {
   switch (event.kind) {
     case "memory_high":
     case "memory_full": {
       const level = event.kind === "memory_full" ? "full" : "high";
-      return wording.ofText(`The ${describeMemory({ ...event, level })}`);
+      return `The ${describeMemory({ ...event, level }, names.of("quota-bytes"))}`;
     }
     case "short_of_room":
       return "The disk is nearly full, so the node accepts only writes that free space";

@@ -2,25 +2,24 @@
 
 import type { NodeConfig, NodeEvent } from "@raftkv/server";
 import { EventLog, type LogLine } from "@raftkv/server/log";
+import { withMissingPermission } from "./error_messages.ts";
 import type { EmbeddedNodeEvent } from "./options.ts";
-import type { FlagRewriter } from "./wording.ts";
 
-/**
- * Returns a handler that rewords each event to name the program's options, and passes it on with its
- * line in the log. That also rewords the error with which `finished` rejects.
- */
+/** Returns a handler that passes each event on with its line in the log. */
 export function describingEvents(
-  { config, wording }: { readonly config: NodeConfig; readonly wording: FlagRewriter },
+  { id, names }: NodeConfig,
   onEvent: (event: EmbeddedNodeEvent, line: LogLine) => void,
 ): (event: NodeEvent) => void {
   let current: NodeEvent;
   const log = new EventLog({
     level: "debug",
-    node: config.id,
-    write(line) {
-      const message = wording.ofText(line.message);
-      onEvent({ ...current, level: line.level, message }, { ...line, message });
-    },
+    node: id,
+    names,
+    write: (line) => onEvent({ ...current, level: line.level, message: line.message }, line),
   });
-  return (event) => log.add(current = wording.ofEvent(event));
+  return (event) => {
+    // The error of `failed` is also the one with which `finished` rejects.
+    if ("error" in event) withMissingPermission(event.error);
+    log.add(current = event);
+  };
 }

@@ -1,7 +1,7 @@
 // The advice for a program that opens a data directory which is already open.
 
 import { DirectoryInUseError } from "@raftkv/server";
-import { replaceErrorMessage } from "./wording.ts";
+import { appendToMessage } from "./error_messages.ts";
 
 /** The advice that is added to the error when a key-value store's directory is already open. */
 export const DIRECTORY_IN_USE_ADVICE =
@@ -14,7 +14,7 @@ export const DIRECTORY_IN_USE_ADVICE =
 export function rethrowerWithInUseAdvice(advice: string): (error: unknown) => never {
   return (error) => {
     if (error instanceof DirectoryInUseError && !error.message.endsWith(ONE_OWNER_DOCS_HINT)) {
-      replaceErrorMessage(error, `${error.message}. ${advice}: ${ONE_OWNER_DOCS_HINT}`);
+      appendToMessage(error, `. ${advice}: ${ONE_OWNER_DOCS_HINT}`);
     }
     throw error;
   };

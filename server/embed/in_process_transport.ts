@@ -2,11 +2,10 @@
 
 import type { Fetch } from "@raftkv/client";
 import { type DirectChannel, directChannel } from "@raftkv/client/direct";
-import { type FailureBody, FAILURES, type SendDirect } from "@raftkv/core/api";
+import type { SendDirect } from "@raftkv/core/api";
 import type { StoreNode } from "@raftkv/server";
 import { activeTraceHeaders } from "@raftkv/server/trace";
 import { describeNodeEnd, nodeEndedFailure, nodeEndedResponse } from "./ended_node.ts";
-import type { FlagRewriter } from "./wording.ts";
 
 /**
  * The client options that connect a client to the node in the same process, without a socket. Only
@@ -19,17 +18,15 @@ export interface InProcessClientOptions {
 }
 
 /**
- * A node as its own program calls it. Errors name the program's options. The client has no other node
- * to try, so once this node has ended, it gets a non-retryable failure that names the cause.
+ * A node as its own program calls it. The client has no other node to try, so once this node has ended,
+ * it gets a non-retryable failure that names the cause.
  */
 export class OwnNode {
   readonly #node: StoreNode;
-  readonly #wording: FlagRewriter;
   #end: string | null = null;
 
-  constructor(node: StoreNode, wording: FlagRewriter) {
+  constructor(node: StoreNode) {
     this.#node = node;
-    this.#wording = wording;
     node.finished.then(() => null, (error) => error).then((error) =>
       this.#end = describeNodeEnd(error)
     );
@@ -45,11 +42,7 @@ export class OwnNode {
     const send = this.#node.api.openSession!(options);
     return (request, respond) => {
       if (this.#end !== null) return respond(nodeEndedFailure(this.#end, "not_applied"));
-      send(request, (response) => {
-        const { error, from } = response;
-        const mayNameFlag = error && mayErrorMentionCliFlag(FAILURES[error.code].status);
-        respond(mayNameFlag ? { error: this.#reword(error), from } : response);
-      });
+      send(request, respond);
     };
   }
 
@@ -60,24 +53,6 @@ export class OwnNode {
     for (const [name, value] of Object.entries(activeTraceHeaders())) {
       request.headers.set(name, value);
     }
-    const response = await this.#node.fetch(request);
-    const { status, headers } = response;
-    const isJson = headers.get("content-type")?.startsWith("application/json");
-    if (!isJson || !mayErrorMentionCliFlag(status)) return response;
-    const body: Partial<FailureBody> = await response.clone().json();
-    if (body.error === undefined) return response;
-    return Response.json({ ...body, error: this.#reword(body.error) }, { status, headers });
+    return await this.#node.fetch(request);
   };
-
-  #reword(error: FailureBody["error"]): FailureBody["error"] {
-    return { ...error, message: this.#wording.ofText(error.message) };
-  }
-}
-
-/**
- * Whether an error with this status may mention a command-line flag, and so needs rewording. A
- * missing key (404) or a failed condition (412) is frequent, and mentions none.
- */
-function mayErrorMentionCliFlag(status: number): boolean {
-  return status >= 400 && status !== 404 && status !== 412;
 }

@@ -1,15 +1,10 @@
 // The names under which a program gives settings, and the error for any other name.
 
+import { IRREGULAR_OPTIONS, optionOf } from "@raftkv/core/api/setting-names";
 import { closestString } from "@raftkv/core/closest-string";
 import { ConfigError, NODE_SETTINGS, type Setting } from "@raftkv/server";
 import { fieldOf } from "@raftkv/server/config";
 import type { OpenOptions } from "./options.ts";
-
-/** The settings whose option has a different name than the flag, by flag name. */
-const IRREGULAR_OPTION_NAMES_BY_FLAG: Readonly<Record<string, keyof OpenOptions>> = {
-  data: "directory",
-  cluster: "members",
-};
 
 /** The options of `RaftKV.open` that do not correspond to a setting of the node. */
 const NON_SETTING_OPTIONS: readonly (keyof OpenOptions)[] = [
@@ -23,7 +18,7 @@ const NON_SETTING_OPTIONS: readonly (keyof OpenOptions)[] = [
 
 /** Returns the name of a setting's option. */
 export function optionNameOfSetting({ name }: Setting<unknown>): string {
-  return IRREGULAR_OPTION_NAMES_BY_FLAG[name] ?? fieldOf(name);
+  return optionOf(name);
 }
 
 /** Returns the names that a setting may have in `settings`. */
@@ -74,7 +69,7 @@ export function refuseUnknownOptions(
 function nearestOption(name: string, options: readonly string[]): string | undefined {
   const optionByWord = new Map([
     ...options.map((option) => [option.toLowerCase(), option] as const),
-    ...Object.entries(IRREGULAR_OPTION_NAMES_BY_FLAG),
+    ...Object.entries(IRREGULAR_OPTIONS),
     // The name of the argument of `Deno.openKv`.
     ["path", "directory"],
   ]);

@@ -25,6 +25,7 @@ import { OwnNode } from "./in_process_transport.ts";
 import { type EmbeddedNodeSetup, nodeSetupFromOptions } from "./read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "./directory_in_use.ts";
 import { acquireSharedNode, type OnEvent } from "./shared_nodes.ts";
+import { withMissingPermission } from "./error_messages.ts";
 
 /**
  * The key-value store of a node in this process. Closing it closes the node. If the node ends by
@@ -139,7 +140,7 @@ async function openClientOnEmbeddedNode<Store extends object>(
   open: (connection: ConnectOptions<TokenSource>) => Store | Promise<Store>,
   options: OpenOptions<TokenSource> & { readonly isShared: boolean },
 ): Promise<Store & { readonly node: RunningNode }> {
-  const { config, wording } = setup;
+  const { config } = setup;
   const { token = config.rootToken, timeoutMs, onError } = options;
   const { node, release } = await acquireSharedNode(config, {
     start: (listeners) =>
@@ -156,7 +157,7 @@ async function openClientOnEmbeddedNode<Store extends object>(
       endpoints: [node.url],
       discover: false,
       token,
-      ...new OwnNode(node, wording).clientOptions(),
+      ...new OwnNode(node).clientOptions(),
       onClose: release,
       ...onError === undefined ? {} : { onError },
       ...timeoutMs === undefined ? {} : { timeoutMs },
@@ -185,18 +186,15 @@ function refuseTokenOfOpenLoneStore({ nodeId, service }: StoreNode): void {
   );
 }
 
-/**
- * Starts a node, and rewords its errors and events to name the program's options instead of flags.
- * Problems are printed on the console while there is no `onEvent` listener.
- */
+/** Starts a node. Problems are printed on the console while there is no `onEvent` listener. */
 async function startNodeWithEventReporting<Started>(
   start: (options: StartOptions) => Promise<Started>,
-  { config, opensPort, wording, listeners }: EmbeddedNodeSetup & {
+  { config, opensPort, listeners }: EmbeddedNodeSetup & {
     readonly listeners: () => readonly OnEvent[];
   },
 ): Promise<Started> {
-  const warnings = new DefaultWarnings(wording, config.dataDirectory);
-  const report = describingEvents({ config, wording }, (event) => {
+  const warnings = new DefaultWarnings(config);
+  const report = describingEvents(config, (event) => {
     const [warning, present] = [warnings.of(event), listeners()];
     if (warning !== null && present.length === 0) warnWithoutThrowing(warning);
     for (const onEvent of present) onEvent(event);
@@ -204,7 +202,7 @@ async function startNodeWithEventReporting<Started>(
   try {
     return await start({ opensPort, onEvent: report });
   } catch (error) {
-    throw wording.ofError(error);
+    throw withMissingPermission(error);
   }
 }
 

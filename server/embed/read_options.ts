@@ -11,7 +11,12 @@ import {
   type Setting,
   variableOf,
 } from "@raftkv/server";
-import { SettingReader, withoutUrlPassword } from "@raftkv/server/config";
+import {
+  type ProgramSettings,
+  settingNamesOf,
+  SettingReader,
+  withoutUrlPassword,
+} from "@raftkv/server/config";
 import { findMistakenVariable } from "@raftkv/server/variables";
 import {
   formatSettingsEntryName,
@@ -20,14 +25,11 @@ import {
   settingNameSpellingsOf,
 } from "./option_names.ts";
 import type { OpenOptions } from "./options.ts";
-import { FlagRewriter } from "./wording.ts";
 
 /** The configuration of an embedded node, as derived from a program's options. */
 export interface EmbeddedNodeSetup {
   readonly config: NodeConfig;
   readonly opensPort: boolean;
-  /** Rewords the node's messages to name the program's options instead of command-line flags. */
-  readonly wording: FlagRewriter;
 }
 
 /** The options as a program has passed them, which may lack the required ones. */
@@ -43,15 +45,6 @@ interface GivenSetting {
 
 /** The given settings, by the names of their flags. */
 type GivenSettings = ReadonlyMap<string, GivenSetting>;
-
-/**
- * The settings that a program has given. Each is valid on its own; their combination is not checked
- * yet.
- */
-export interface GivenSettingsAndFlagRewriter {
-  readonly given: GivenSettings;
-  readonly wording: FlagRewriter;
-}
 
 /** The other inputs of {@linkcode collectGivenSettings}. */
 interface CollectGivenSettingsOptions {
@@ -73,21 +66,16 @@ export function nodeSetupFromOptions(
   options: UncheckedOptions = {},
   further: readonly string[] = [],
 ): EmbeddedNodeSetup {
-  const { given, wording } = collectGivenSettings(options, { further });
-  try {
-    const opensPort = given.has("listen") || given.has("cluster");
-    return {
-      config: { ...buildNodeConfig(given), ...readMountOption(options) },
-      opensPort,
-      wording,
-    };
-  } catch (error) {
-    throw wording.ofError(error);
-  }
+  const program = collectGivenSettings(options, { further });
+  return {
+    config: { ...buildNodeConfig(program), ...readMountOption(options) },
+    opensPort: program.given.has("listen") || program.given.has("cluster"),
+  };
 }
 
 /**
- * Collects the settings from options and variables.
+ * Collects the settings from options and variables. Each is valid on its own; their combination is not
+ * checked yet.
  *
  * @throws {TypeError} if the options or `settings` are not an object
  * @throws {ConfigError} if an option or a variable is unknown or invalid
@@ -95,7 +83,7 @@ export function nodeSetupFromOptions(
 export function collectGivenSettings(
   options: UncheckedOptions,
   { further = [], variables = null }: CollectGivenSettingsOptions,
-): GivenSettingsAndFlagRewriter {
+): ProgramSettings {
   if (!isRecord(options)) {
     throw new TypeError(
       `Expected options, such as { directory: "./data" }: ${inspectValue(options)}`,
@@ -116,29 +104,20 @@ export function collectGivenSettings(
     if (found !== null) given.set(setting.name, found);
   }
   refuseUndefinedSecurityOptions(options, given);
-  const written = new Map(given.entries().map(([name, { source }]) => [name, source]));
-  return {
-    given,
-    wording: new FlagRewriter(written, variables === null ? "options" : "variables"),
-  };
+  return { given, style: variables === null ? "options" : "variables" };
 }
 
 /**
- * Returns the configuration of a node. Errors name the settings by their flags.
+ * Returns the configuration of a node.
  *
  * @throws {ConfigError} if the directory is missing, or two settings contradict each other
  */
-export function buildNodeConfig(given: GivenSettings): NodeConfig {
-  if (!given.has("data")) {
+export function buildNodeConfig(program: ProgramSettings): NodeConfig {
+  if (!program.given.has("data")) {
     const remedy = `Give a path, such as "./data", or "${MEMORY}" for a store that keeps nothing`;
-    throw new ConfigError("--data", `Not set: ${remedy}`);
+    throw new ConfigError(settingNamesOf(program).sourceOf("data"), `Not set: ${remedy}`);
   }
-  const flags: Record<string, string> = {};
-  for (const [name, { text }] of given) flags[name] = text;
-  // There are no flags for secrets.
-  const secrets = NODE_SETTINGS.filter(({ isSecret }) => isSecret);
-  const env = Object.fromEntries(secrets.map(({ name }) => [variableOf(name), flags[name]]));
-  return loadNodeConfig({ flags, env, file: null });
+  return loadNodeConfig({ flags: {}, env: {}, file: null, program });
 }
 
 function readMountOption(

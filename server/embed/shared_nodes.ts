@@ -2,7 +2,6 @@
 // databases in the same directory, as they may with `Deno.openKv(path)`, and then share its node.
 
 import { resolve } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { DirectoryInUseError, type NodeConfig, type StoreNode } from "@raftkv/server";
 import type { EmbeddedNodeEvent } from "./options.ts";
 
@@ -24,7 +23,7 @@ interface SharedNode {
   /**
    * The configuration that another opener must have to share the node; null if it cannot be shared.
    */
-  readonly config: NodeConfig | null;
+  readonly config: string | null;
   readonly started: Promise<StoreNode>;
   readonly users: Set<SharedNodeUser>;
   /** Resolves when the directory is free again; undefined until the last reference is released. */
@@ -53,10 +52,10 @@ export async function acquireSharedNode(
     return { node, release: () => node.close() };
   }
   const path = resolve(given.dataDirectory);
-  const config = isShared ? { ...given, dataDirectory: path } : null;
+  const config = isShared ? valuesOf({ ...given, dataDirectory: path }) : null;
   while (nodesByDirectory.get(path)?.closed !== undefined) await nodesByDirectory.get(path)?.closed;
   const running = nodesByDirectory.get(path);
-  if (running !== undefined && (config === null || !isDeepStrictEqual(running.config, config))) {
+  if (running !== undefined && (config === null || running.config !== config)) {
     const how = config !== null && running.config !== null ? " with other options" : "";
     throw new DirectoryInUseError(given.dataDirectory, `This process has it open${how}`);
   }
@@ -82,6 +81,11 @@ export async function acquireSharedNode(
       await closed;
     },
   };
+}
+
+/** Returns a configuration as text, without the names under which the program has given it. */
+export function valuesOf(config: NodeConfig): string {
+  return JSON.stringify(config, (key, value) => /^(?:names|source)$/.test(key) ? undefined : value);
 }
 
 function eventListenersOf(users: Iterable<SharedNodeUser>): OnEvent[] {

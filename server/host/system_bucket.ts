@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import { errorMessageOf } from "@raftkv/core";
 import type { Bucket, BucketAddress, KeyedRequest } from "./bucket.ts";
 import { seal, unseal } from "./system_seal.ts";
+import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names";
 
 /** A response, with its whole body. */
 interface BucketResponse {
@@ -16,7 +17,10 @@ interface BucketResponse {
   readonly bytes: Uint8Array;
 }
 
-const NOT_A_BUCKET = "The server does not respond as an S3 bucket: Check --backup-endpoint";
+const NOT_A_BUCKET = `The server does not respond as an S3 bucket: Check ${
+  describeFlagEnvAndOption("--backup-endpoint")
+}`;
+const CHECK_REGION = `Check ${describeFlagEnvAndOption("--backup-region")}`;
 const CHECK_CREDENTIALS =
   "Check the access key and its rights to list, get, put and delete objects";
 
@@ -26,9 +30,9 @@ const ADVICE_BY_CODE: Readonly<Record<string, string>> = {
   InvalidAccessKeyId: "The provider does not know the access key",
   SignatureDoesNotMatch: "The secret of the access key is wrong",
   ExpiredToken: "The session token has expired",
-  NoSuchBucket: "Create the bucket, or correct --backup-url",
-  PermanentRedirect: "Check --backup-region",
-  AuthorizationHeaderMalformed: "Check --backup-region",
+  NoSuchBucket: `Create the bucket, or correct ${describeFlagEnvAndOption("--backup-url")}`,
+  PermanentRedirect: CHECK_REGION,
+  AuthorizationHeaderMalformed: CHECK_REGION,
   RequestTimeTooSkewed: "Correct the clock of this machine",
 };
 

@@ -60,6 +60,7 @@ import { FileDescriptorGuard } from "./open_files.ts";
 import { ConnectionReserve, RESERVE_CONNECTIONS_MAX } from "./port_reserve.ts";
 import { isHealthPath, isPublicProbePath, mayUseConnectionReserve } from "./urgent_paths.ts";
 import { sleep } from "../host/clock.ts";
+import { FLAG_NAMES } from "../config/setting_names.ts";
 
 /**
  * Starts to listen on a port.
@@ -161,7 +162,7 @@ class PortListener implements NodeListener {
     const inReserve = this.#reserve.size;
     const size = this.#connections.size - this.#connections.sizeInReserve;
     const limit = size >= this.#options.limits.connectionsMax
-      ? "--connections-max"
+      ? (this.#options.names ?? FLAG_NAMES).of("connections-max")
       : this.#files?.allows(size + 1, { inReserve, nowMs }) === false
       ? "the limit of open files (ulimit -n)"
       : null;

@@ -11,6 +11,7 @@ import type { Credentials } from "../auth/credentials.ts";
 import type { ByteBudget } from "../flow/mod.ts";
 import type { Host, PortAddress } from "../host/host.ts";
 import type { ClientConnection } from "../monitor/client_monitor.ts";
+import type { SettingNames } from "../config/setting_names.ts";
 
 export { LISTENER_LIMITS, type ListenerLimits } from "../config/connection_limits.ts";
 
@@ -58,6 +59,8 @@ export interface ListenerOptions {
    */
   readonly hostFailureOf?: (host: string | undefined) => ApiError | null;
   readonly limits: ListenerLimits;
+  /** The names of the limits in messages; those of the flags if not given. */
+  readonly names?: SettingNames;
   /** The memory budget for which large requests wait before they are read. */
   readonly budget?: ByteBudget;
   /** The certificates of TLS, if the node has any. */

@@ -11,6 +11,7 @@ import type { Admit } from "../flow/mod.ts";
 import { cachedTlsServerOptions } from "./tls_options.ts";
 import { HANDSHAKE_RECORD_TYPE, TlsStream } from "./tls_stream.ts";
 import type { ByteStream, Host } from "../host/host.ts";
+import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names";
 
 /** A connection after its TLS handshake, or one that uses no TLS. */
 export interface NegotiatedConnection {
@@ -157,6 +158,8 @@ function withFirstByte(raw: ByteStream, byte: number): ByteStream {
 function invalidOrMissingCertificateError(what: string, fault: string): ApiError {
   return new ApiError(
     "unauthenticated",
-    `The connection needs ${what} that is valid and signed by the node's --tls-ca. ${fault}.`,
+    `The connection needs ${what} that is valid and signed by a CA in the node's ${
+      describeFlagEnvAndOption("--tls-ca")
+    }. ${fault}.`,
   );
 }

@@ -5,6 +5,7 @@ import type { NodeEvent } from "../monitor/node_events.ts";
 import { levelOf } from "./levels.ts";
 import { eventToReport, type NodeReport } from "./reports.ts";
 import { describeReport } from "./sentences.ts";
+import type { SettingNames } from "../config/setting_names.ts";
 
 const LEVELS_BY_SEVERITY: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
@@ -31,6 +32,8 @@ export interface EventLogOptions {
    * by default.
    */
   readonly tentativeLevel?: LogLevel;
+  /** The names of the settings; those of the flags by default. */
+  readonly names?: SettingNames;
   /** Receives each line. */
   readonly write: (line: LogLine) => void;
 }
@@ -60,7 +63,8 @@ export class EventLog {
     const level = levelOf(report, this.#options.tentativeLevel ?? "debug");
     if (!isLogged(level, this.#options.level)) return;
     // A reason may quote text from a file or another node, so remove control characters.
-    const message = describeReport(report, this.#node).replaceAll(/\p{Cc}+/gu, " ");
+    const message = describeReport(report, { node: this.#node, names: this.#options.names })
+      .replaceAll(/\p{Cc}+/gu, " ");
     this.#options.write({ level, node: this.#node, message, report });
   }
 }

@@ -4,6 +4,7 @@ import { describeMemory } from "@raftkv/core/api";
 import { describeFile } from "@raftkv/core/api/findings";
 import { explainStepDown } from "@raftkv/core/api/step-down";
 import type { NodeReport } from "./reports.ts";
+import { FLAG_NAMES, type SettingNames } from "../config/setting_names.ts";
 
 const MEMORY_FULLNESS_BY_EVENT = {
   memory_ok: "ok",
@@ -18,8 +19,17 @@ const MISSING_PROTECTION_WARNINGS = {
     "docs/security.md#add-tls-to-a-running-cluster",
 } as const;
 
-/** Returns the sentence that the log shows for a report. `node` is the id of the logging node. */
-export function describeReport(report: NodeReport, node: string | null): string {
+/** The id of the node that logs, and the names of its settings. */
+interface LoggingNode {
+  readonly node: string | null;
+  readonly names?: SettingNames | undefined;
+}
+
+/** Returns the sentence that the log shows for a report. */
+export function describeReport(
+  report: NodeReport,
+  { node, names = FLAG_NAMES }: LoggingNode,
+): string {
   switch (report.event) {
     case "started":
       return describeStart(report);
@@ -34,7 +44,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "memory_ok":
     case "memory_high":
     case "memory_full":
-      return `the ${describeMemory({ ...report, level: MEMORY_FULLNESS_BY_EVENT[report.event] })}`;
+      return describeMemoryReport(report, names);
     case "joining":
     case "join_stalled":
     case "joined":
@@ -42,7 +52,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "awaits_promotion":
     case "list_ignored":
     case "votes":
-      return describeJoining(report);
+      return describeJoining(report, names);
     case "leader_elected":
     case "leader_lost":
     case "peer_up":
@@ -86,6 +96,14 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "stopped":
       return "stopped";
   }
+}
+
+function describeMemoryReport(
+  report: Extract<NodeReport, { event: keyof typeof MEMORY_FULLNESS_BY_EVENT }>,
+  names: SettingNames,
+): string {
+  const level = MEMORY_FULLNESS_BY_EVENT[report.event];
+  return `the ${describeMemory({ ...report, level }, names.of("quota-bytes"))}`;
 }
 
 function describeBackupReport(
@@ -260,6 +278,7 @@ function describeClusterEvent(
 
 function describeJoining(
   report: Extract<NodeReport, { event: JoiningEventName }>,
+  names: SettingNames,
 ): string {
   switch (report.event) {
     case "joining":
@@ -272,7 +291,7 @@ function describeJoining(
     case "awaits_promotion":
       return `stays a learner: ${report.problem}`;
     case "list_ignored":
-      return `ignores --cluster: ${report.problem}`;
+      return `ignores ${names.of("cluster")}: ${report.problem}`;
     case "votes":
       return "caught up and became a voter";
   }

@@ -12,18 +12,19 @@ import {
 } from "@raftkv/transport";
 import type { Credentials } from "../auth/credentials.ts";
 import { sleep, toTransportTimers } from "../host/clock.ts";
-import type { Host } from "../host/host.ts";
 import { randomlySeededPrng } from "../host/random.ts";
 import { discoveryPauseMs } from "./peer_discovery.ts";
-import { askProcessId, UNLIMITED_DNS_WAIT_OPTION } from "./members_client.ts";
+import {
+  askProcessId,
+  type MembersClientOptions,
+  UNLIMITED_DNS_WAIT_OPTION,
+} from "./members_client.ts";
 
 /** The empty node that listens for its former peers. */
-interface EmptyNodePeerListenerOptions {
-  readonly host: Host;
+interface EmptyNodePeerListenerOptions extends MembersClientOptions {
   readonly credentials: Credentials;
   readonly node: EmptyNode;
   readonly timing: RaftTiming;
-  readonly signal: AbortSignal;
 }
 
 /**
@@ -79,7 +80,7 @@ export class EmptyNodePeerListener implements AsyncDisposable {
    * have.
    */
   async listen(): Promise<void> {
-    const { host, credentials, node, timing, signal } = this.#options;
+    const { host, node, timing, signal } = this.#options;
     // A peer's attempt that began while this host was unreachable has to time out first.
     const waitMs = MESH_LIMITS.handshakeMsMax + 2 * discoveryPauseMs(timing);
     const ended = AbortSignal.any([signal, this.#heard.signal]);
@@ -87,8 +88,7 @@ export class EmptyNodePeerListener implements AsyncDisposable {
       // The peers must first resolve this node's host name. A request to its own URL takes about as
       // long.
       await askProcessId(node.url, {
-        host,
-        credentials,
+        ...this.#options,
         ...UNLIMITED_DNS_WAIT_OPTION,
         timeoutMs: 0,
         signal: ended,

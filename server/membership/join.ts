@@ -24,7 +24,7 @@ import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport";
 import type { NodeConfig } from "../config/config.ts";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { ALSO_JOINING_PROBLEM, JoinReporter, OWN_URL_PROBLEM } from "./join_reporter.ts";
+import { alsoJoiningProblem, JoinReporter, ownUrlProblem } from "./join_reporter.ts";
 import { checkOwnUrlMatchesList, isOwnUrlConsistentWithList } from "./listed_cluster.ts";
 import {
   memberListWithSenderOf,
@@ -40,6 +40,7 @@ import {
   throwIfDecidedToStop,
 } from "./stop_errors.ts";
 import { sleep } from "../host/clock.ts";
+import type { SettingNames } from "../config/setting_names.ts";
 
 /** A node that asks to become a member. */
 interface JoiningProcessOptions extends MembersClientOptions {
@@ -82,17 +83,17 @@ export interface JoinResult {
  * @throws {JoinRefusedError} if the cluster refuses to add it
  */
 export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
-  const { replaces, url: own } = request;
+  const { replaces, url: own, config: { names } } = request;
   let hasProbed = false;
   return await retryAcrossUrls(request, async (url) => {
     const result = await sendMembersRequest(url, { ...request, timeoutMs: REQUEST_TIMEOUT_MS });
     if (result.kind === "refused" && result.run !== undefined) {
-      return result.run === request.run ? OWN_URL_PROBLEM : ALSO_JOINING_PROBLEM;
+      return result.run === request.run ? ownUrlProblem(names) : alsoJoiningProblem(names);
     }
-    if (result.kind !== "responded") return retryableProblemOrThrow(result);
+    if (result.kind !== "responded") return retryableProblemOrThrow(result, names);
     const { response, list } = result;
     const hidden = response.members.find((member) => !isDialable(member.url));
-    if (hidden !== undefined) return undialableMemberProblem(hidden);
+    if (hidden !== undefined) return undialableMemberProblem(hidden, names);
     if (!hasProbed) await warnOfUnreachable(list, request);
     hasProbed = true;
     const isLost = response.members.some((member) =>
@@ -116,10 +117,12 @@ export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
     });
     if (change.kind === "refused" && change.error.code === "member_not_found") {
       throw new JoinRefusedError(
-        `There is no member ${replaces} to replace: correct --replaces, or leave it out to add this node`,
+        `There is no member ${replaces} to replace: correct ${
+          names.of("replaces")
+        }, or leave it out to add this node`,
       );
     }
-    if (change.kind !== "responded") return retryableProblemOrThrow(change);
+    if (change.kind !== "responded") return retryableProblemOrThrow(change, names);
     const added = unusedLearnerOrThrowIfUrlTaken(request, change.response);
     return added === null ? REMOVED_AFTER_JOIN_PROBLEM : toJoinResult(added, change.list);
   });
@@ -148,7 +151,7 @@ interface HealRequest extends JoiningProcessOptions {
  * @throws {JoinRefusedError} if the cluster refuses to add it, or a listed member leads another cluster
  */
 export async function healEmptyNodeUnlessNew(request: HealRequest): Promise<JoinResult | null> {
-  const { node, others } = request;
+  const { node, others, config: { names } } = request;
   const reporter = new JoinReporter(request);
   for (let round = 0;; round++) {
     const results = new Map<Member, MembersResult>();
@@ -172,14 +175,14 @@ export async function healEmptyNodeUnlessNew(request: HealRequest): Promise<Join
       surveys,
       leaders: leadersAmong(results),
     });
-    throwIfDecidedToStop(verdict, node.id);
+    throwIfDecidedToStop(verdict, { id: node.id, names });
     if (verdict.action === "continue") {
       checkOwnUrlMatchesList(request.config, node.id);
       return null;
     }
     const step = verdict.reason;
     const outcome = step.kind === "wait"
-      ? problemsBlockingBootstrap(step.member, results)
+      ? problemsBlockingBootstrap(step.member, { results, names })
       : await rejoinUnderNewId(request, { round, witnesses: step.witnesses, results });
     if ("nodeId" in outcome) return outcome;
     // Members that start together miss each other at first.
@@ -195,11 +198,20 @@ export async function healEmptyNodeUnlessNew(request: HealRequest): Promise<Join
  * Returns the problem of each member that keeps a new cluster from being bootstrapped: those that
  * did not respond, and `blocking`. `blocking` comes last, so that `/health` names it.
  */
-function problemsBlockingBootstrap(blocking: Member, results: ReadonlyMap<Member, MembersResult>) {
+function problemsBlockingBootstrap(
+  blocking: Member,
+  { results, names }: {
+    readonly results: ReadonlyMap<Member, MembersResult>;
+    readonly names: SettingNames;
+  },
+) {
   const silent = [...results.keys()]
     .filter((member) => member !== blocking && results.get(member)!.kind === "silent");
   return [...silent, blocking]
-    .map((member) => ({ url: member.url, problem: explainBootstrapWait(results.get(member)!) }));
+    .map((member) => ({
+      url: member.url,
+      problem: explainBootstrapWait(results.get(member)!, names),
+    }));
 }
 
 /**
@@ -244,10 +256,10 @@ function leadersAmong(results: ReadonlyMap<Member, MembersResult>) {
   );
 }
 
-function explainBootstrapWait(result: MembersResult): string {
-  if (result.kind === "responded") return explainListedMemberOfOtherCluster(result.response);
+function explainBootstrapWait(result: MembersResult, names: SettingNames): string {
+  if (result.kind === "responded") return explainListedMemberOfOtherCluster(result.response, names);
   const isDenied = result.kind === "refused" && result.error.code === "unauthenticated";
-  if (isDenied) return `That member refuses this node, which ${CREDENTIALS_ADVICE}`;
+  if (isDenied) return `That member refuses this node, which ${credentialsAdvice(names)}`;
   const reason = result.kind === "refused" ? result.error.message : result.reason;
   return "It may have the cluster's data, so no new cluster is bootstrapped until it responds: " +
     reason;
@@ -273,7 +285,7 @@ async function askToReplaceLostMember(
   if (result.kind === "refused" && result.error.code === "voters_unreachable") {
     return result.error.message;
   }
-  if (result.kind !== "responded") return retryableProblemOrThrow(result);
+  if (result.kind !== "responded") return retryableProblemOrThrow(result, request.config.names);
   const added = unusedLearnerAtUrl(url, result.response);
   return added === undefined ? REMOVED_AFTER_JOIN_PROBLEM : toJoinResult(added, result.list);
 }
@@ -290,7 +302,7 @@ export async function fetchMembersAndCheckIdentity(
   { recovered, ...node }: Pick<OwnMembership, "clusterId" | "self"> & { recovered: DurableState },
   request: Pick<JoinRequest, "urls" | keyof MembersClientOptions | "onEvent">,
 ): Promise<readonly Member[]> {
-  const { urls, onEvent } = request;
+  const { urls, onEvent, config: { names } } = request;
   const { clusterId, self } = node;
   const hasCorruption = isStateLost(recovered) ||
     recoveredCorruptEntries(recovered).length > 0;
@@ -304,12 +316,12 @@ export async function fetchMembersAndCheckIdentity(
   }));
   for (const { url, result } of results) {
     if (result.kind !== "responded") {
-      onEvent({ kind: "joining", url, problem: retryableProblemOrThrow(result) });
+      onEvent({ kind: "joining", url, problem: retryableProblemOrThrow(result, names) });
       continue;
     }
     const { list } = result;
     const verdict = decideWhetherNodeMustStop({ kind: "member_list_at_start", own, list });
-    throwIfDecidedToStop(verdict, self.id as NodeId);
+    throwIfDecidedToStop(verdict, { id: self.id as NodeId, names });
     if (verdict.reason === "member") return list.members;
     if (verdict.reason === "other_store") {
       const problem =
@@ -370,7 +382,7 @@ async function warnOfUnreachable(
     if ("from" in result && (result.from ?? id) === id) return;
     const cause = "from" in result ? `${result.from} responds there` : result.reason;
     const reason = `Its advertised URL ${url} does not lead to it from here (${cause}). ` +
-      "If it is running, check its --advertise and the firewall";
+      `If it is running, check its ${request.config.names.of("advertise")} and the firewall`;
     request.onEvent({ kind: "peer_unreachable", peer: id, reason });
   }));
 }
@@ -379,8 +391,9 @@ async function warnOfUnreachable(
  * Returns the message for a member whose URL has an address that is only good for listening, such
  * as 0.0.0.0.
  */
-function undialableMemberProblem({ id, url }: MemberJson): string {
-  return `Others cannot connect to member ${id} at ${url}: start it with --advertise and a URL that they can use`;
+function undialableMemberProblem({ id, url }: MemberJson, names: SettingNames): string {
+  return `Others cannot connect to member ${id} at ${url}: start it with ` +
+    `${names.of("advertise")} and a URL that they can use`;
 }
 
 /**
@@ -391,7 +404,7 @@ function undialableMemberProblem({ id, url }: MemberJson): string {
  * @throws {JoinRefusedError} if the URL is that of a member with data
  */
 function unusedLearnerOrThrowIfUrlTaken(
-  { url, replaces }: JoinRequest,
+  { url, replaces, config: { names } }: JoinRequest,
   response: MembersAnswer,
 ): MemberJson | null {
   const unused = unusedLearnerAtUrl(url, response);
@@ -400,7 +413,7 @@ function unusedLearnerOrThrowIfUrlTaken(
   if (other === undefined) return null;
   throw new JoinRefusedError(
     `${url} is the URL of member ${other.id}, whose data is not in this directory: start it on its ` +
-      `data or, if the data is lost, start this node with --replaces ${other.id}`,
+      `data or, if the data is lost, start this node with ${names.of("replaces", other.id)}`,
   );
 }
 
@@ -423,21 +436,26 @@ function toJoinResult(
  *
  * @throws {JoinRefusedError} if a retry would fail too
  */
-function retryableProblemOrThrow(result: Exclude<MembersResult, { kind: "responded" }>): string {
+function retryableProblemOrThrow(
+  result: Exclude<MembersResult, { kind: "responded" }>,
+  names: SettingNames,
+): string {
   if (result.kind !== "refused") return result.reason;
   const { code, message, retryable } = result.error;
   // An earlier attempt of this node may have been added: the next request shows that.
   if (retryable || code === "already_member" || code === "configuration_changed") return message;
   const isDenied = code === "unauthenticated" || code === "permission_denied";
-  throw new JoinRefusedError(isDenied ? `A joining node ${CREDENTIALS_ADVICE}` : message);
+  throw new JoinRefusedError(isDenied ? `A joining node ${credentialsAdvice(names)}` : message);
 }
 
 /**
  * Shown instead of the member's own error message. That one speaks of a token, since a node sends
  * the cluster secret as a token.
  */
-const CREDENTIALS_ADVICE = "needs the cluster secret and, with TLS, a certificate from the " +
-  "cluster's CA: Check that it has the same secret as the members (RAFTKV_SECRET or --secret-file)";
+function credentialsAdvice(names: SettingNames): string {
+  return "needs the cluster secret and, with TLS, a certificate from the cluster's CA: Check that it " +
+    `has the same secret as the members (${names.of("secret")} or ${names.of("secret-file")})`;
+}
 
 const NO_QUORUM_ADVICE =
   "It has the cluster's data, but cannot reach a majority. Start the members that " +

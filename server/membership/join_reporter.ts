@@ -4,6 +4,8 @@
 
 import type { Host } from "../host/host.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
+import type { NodeConfig } from "../config/config.ts";
+import type { SettingNames } from "../config/setting_names.ts";
 
 /**
  * How long a join may fail without a warning. An empty initial member with `--heal on` listens for
@@ -21,19 +23,25 @@ const NEW_PROBLEM_EXTRA_DELAY_MS = 2_000;
  * Advice for when there may be no cluster to join. It asks for a new directory, because one that
  * has begun to join keeps trying at each start, whatever the settings say.
  */
-const BOOTSTRAP_ADVICE =
-  "If all members have lost their data, start them with --restore. If no cluster exists yet, start " +
-  "one node without --join, on a new data directory";
+function bootstrapAdvice(names: SettingNames): string {
+  return `If all members have lost their data, start them with ${names.of("restore")}. If no ` +
+    `cluster exists yet, start one node without ${names.of("join")}, on a new data directory`;
+}
 
-/** The message for a `--join` URL whose node is itself waiting to join. */
-export const ALSO_JOINING_PROBLEM = `It is waiting to join, too. ${BOOTSTRAP_ADVICE}`;
+/** Returns the message for a `--join` URL whose node is itself waiting to join. */
+export function alsoJoiningProblem(names: SettingNames): string {
+  return `It is waiting to join, too. ${bootstrapAdvice(names)}`;
+}
 
-/** The message for a `--join` URL that leads to this node itself. */
-export const OWN_URL_PROBLEM =
-  `The URL leads to this node itself, but --join must name another node. ${BOOTSTRAP_ADVICE}`;
+/** Returns the message for a `--join` URL that leads to this node itself. */
+export function ownUrlProblem(names: SettingNames): string {
+  return `The URL leads to this node itself, but ${names.of("join")} must name another node. ` +
+    bootstrapAdvice(names);
+}
 
 interface JoinReporterOptions {
   readonly host: Pick<Host, "clock">;
+  readonly config: Pick<NodeConfig, "names">;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
@@ -70,13 +78,13 @@ export class JoinReporter {
    * as the last warning for its URL.
    */
   onFailedRound(): void {
-    const { host: { clock }, onEvent } = this.#options;
+    const { host: { clock }, config, onEvent } = this.#options;
     const failures = this.#failures.splice(0);
     const graceMs = JOIN_WARNING_DELAY_MS +
       (failures.some(({ isNew }) => isNew) ? NEW_PROBLEM_EXTRA_DELAY_MS : 0);
     if (clock.nowMs() - this.#startMs < graceMs) return;
     // All nodes may share one list, so the node's own URL is a mistake only if there is no other.
-    const others = failures.filter(({ problem }) => problem !== OWN_URL_PROBLEM);
+    const others = failures.filter(({ problem }) => problem !== ownUrlProblem(config.names));
     for (const { url, problem } of others.length > 0 ? others : failures) {
       if (problem !== this.#warnings.get(url)) onEvent({ kind: "join_stalled", url, problem });
       this.#warnings.set(url, problem);

@@ -5,9 +5,11 @@ import type { Replica } from "@raftkv/core/replica";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { sleep } from "../host/clock.ts";
 import type { Clock } from "../host/host.ts";
+import type { SettingNames } from "../config/setting_names.ts";
 
 interface LearnerProgressOptions {
   readonly clock: Clock;
+  readonly names: SettingNames;
   readonly replica: Pick<Replica<unknown>, "configuration" | "id" | "leaderId" | "status">;
   /** Returns the URL that the cluster has for the node, which a leader dials. */
   readonly registeredUrl: () => string;
@@ -73,7 +75,7 @@ export class LearnerProgressReporter {
   }
 
   #reportWait(): void {
-    const { replica, registeredUrl, isReceiving, lacksMemory, onEvent } = this.#options;
+    const { replica, registeredUrl, isReceiving, lacksMemory, names, onEvent } = this.#options;
     const isLeaderless = replica.leaderId === null && this.#role !== "learner" && !isReceiving?.();
     this.#leaderlessCount = isLeaderless ? this.#leaderlessCount + 1 : 0;
     const isUnreached = this.#leaderlessCount > LEADERLESS_CHECKS_BEFORE_WARNING;
@@ -83,9 +85,9 @@ export class LearnerProgressReporter {
     if (waitsFor === null) return;
     const problem = waitsFor === "quota"
       ? "Its memory quota is too small for the store. Restart it with more memory or a larger " +
-        "--quota-bytes, or delete keys"
+        `${names.of("quota-bytes")}, or delete keys`
       : `No leader reaches it at ${registeredUrl()}. If that is not its URL, start it with the right ` +
-        "--advertise. Else check the firewall, and that the cluster has a leader";
+        `${names.of("advertise")}. Else check the firewall, and that the cluster has a leader`;
     onEvent({ kind: "awaits_promotion", waitsFor, problem });
   }
 

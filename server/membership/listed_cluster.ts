@@ -63,9 +63,10 @@ export function isOwnUrlConsistentWithList({ members, url }: NodeConfig, nodeId:
 export function checkOwnUrlMatchesList(config: NodeConfig, nodeId: NodeId): void {
   if (isOwnUrlConsistentWithList(config, nodeId)) return;
   const listed = config.members.find(({ id }) => id === nodeId)?.url;
+  const { names } = config;
   throw new ConfigError(
-    "--advertise",
+    names.sourceOf("advertise"),
     `The cluster list has another URL for this node: "${listed}". Only a member with data can move: ` +
-      "Start it on its directory, or correct --advertise or --cluster",
+      `Start it on its directory, or correct ${names.of("advertise")} or ${names.of("cluster")}`,
   );
 }

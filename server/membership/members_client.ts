@@ -13,6 +13,7 @@ import { deriveMemberToken } from "../auth/tokens.ts";
 import { toTransportTimers } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import type { ProcessProbeResult } from "../service/services.ts";
+import type { NodeConfig } from "../config/config.ts";
 
 /** The lack of a usable response. */
 interface Silence {
@@ -60,6 +61,7 @@ export const STARTING_NODE_HEADERS = {
 /** What a node needs in order to send requests to other nodes. */
 export interface MembersClientOptions {
   readonly host: Host;
+  readonly config: Pick<NodeConfig, "names">;
   /** The node's certificates and cluster secret. Default: none. */
   readonly credentials?: Credentials | undefined;
   /** Aborts the requests, which then reject with the signal's reason. */
@@ -95,8 +97,8 @@ export async function sendMembersRequest(
     return { kind: "empty", reason: "The node at this URL has no data directory yet" };
   }
   if (headers.has(STARTING_NODE_HEADERS.restore)) {
-    const reason =
-      "The node at this URL waits to restore a backup: Give all members the same --restore";
+    const reason = "The node at this URL waits to restore a backup: Give all members the same " +
+      request.config.names.of("restore");
     return { kind: "restoring", offer: parseJson(text), reason };
   }
   const clusterId = headers.get(STARTING_NODE_HEADERS.keepsData);
@@ -192,7 +194,7 @@ async function fetchMembersEndpoint(
     const cause = error instanceof Error ? error.cause ?? error : error;
     const text = errorMessageOf(cause);
     const isDenied = cause instanceof Error && cause.name === "NotCapable";
-    const barrier = isDenied ? text : explainTlsFailure(text, "node");
+    const barrier = isDenied ? text : explainTlsFailure(text, request.config.names);
     if (barrier !== null) return { reason: barrier, isBarred: true };
     return { reason: text.replace(/^.*client error \(\w+\): /s, "") };
   }

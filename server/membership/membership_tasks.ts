@@ -181,6 +181,7 @@ function createLearnerProgressReporter(options: MembershipTaskOptions): LearnerP
   const { host: { clock }, replica, service, timing, url, signal, onEvent } = options;
   return new LearnerProgressReporter({
     clock,
+    names: options.config.names,
     replica,
     signal,
     onEvent,

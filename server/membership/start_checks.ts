@@ -17,7 +17,7 @@ import {
   sendMembersRequest,
   UNLIMITED_DNS_WAIT_OPTION,
 } from "./members_client.ts";
-import { JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE } from "./stop_errors.ts";
+import { joinInsteadOfBootstrapAdvice } from "./stop_errors.ts";
 
 /** A node that has just begun to run. */
 interface StartCheckOptions extends MembersClientOptions {
@@ -60,7 +60,8 @@ export async function recheckSoleMemberAgainstList(
   node: StartCheckOptions,
 ): Promise<void> {
   if (!mustAskListedMembers(own())) return;
-  const problem = `The node is the only member of its cluster. ${JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE}`;
+  const advice = joinInsteadOfBootstrapAdvice(node.config.names);
+  const problem = `The node is the only member of its cluster. ${advice}`;
   node.onEvent({ kind: "list_ignored", problem });
   const { clock } = node.host;
   const untilMs = clock.nowMs() + LISTED_CLUSTER_WATCH_MS;

@@ -10,6 +10,7 @@ import type {
 } from "@raftkv/core/replica";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import { ConfigError } from "../config/config_sources.ts";
+import type { SettingNames } from "../config/setting_names.ts";
 
 /** The node is not a member of its cluster. It must not be started on the same data again. */
 export class NotAMemberError extends Error {
@@ -66,19 +67,24 @@ export class JoinRefusedError extends Error {
   }
 }
 
+/** The node that stops. */
+export interface StoppingNode extends Member {
+  readonly names: SettingNames;
+}
+
 /** Aborts a node's start by throwing the matching error, if the decision is to exit or to fence. */
 export function throwIfDecidedToStop(
   verdict: IdentityDecision,
-  nodeId: NodeId,
+  node: Omit<StoppingNode, "url">,
 ): asserts verdict is Exclude<IdentityDecision, StopDecision> {
   if (verdict.action === "continue" || verdict.action === "wait") return;
   // A node may not know its URL before it has opened its port.
-  throw stopErrorOf(verdict, { id: nodeId, url: "URL" });
+  throw stopErrorOf(verdict, { ...node, url: "URL" });
 }
 
 /** Returns the error that a node ends with after a decision to exit or to fence. */
-export function stopErrorOf({ action, reason }: StopDecision, self: Member): unknown {
-  const { id } = self;
+export function stopErrorOf({ action, reason }: StopDecision, self: StoppingNode): unknown {
+  const { id, names } = self;
   if (action === "fence") {
     return "error" in reason ? reason.error : new NotAMemberError(id, explainFence(reason, self));
   }
@@ -86,7 +92,7 @@ export function stopErrorOf({ action, reason }: StopDecision, self: Member): unk
     case "failure":
       return reason.error;
     case "removed":
-      return new NotAMemberError(id, REMOVED_ADVICE);
+      return new NotAMemberError(id, removedAdvice(names));
     case "fence_marker":
       return new NotAMemberError(id, reason.explanation);
     case "other_directory":
@@ -100,8 +106,10 @@ export function stopErrorOf({ action, reason }: StopDecision, self: Member): unk
         id,
         `It has no data, but ${reason.peer.id} at ${reason.peer.url} knows a member at ${reason.url}, ` +
           "and a new store would hide that cluster's data. Start the node on its own directory if " +
-          "that exists, or else with --heal on, so that it rejoins. To begin a new store, stop the " +
-          "other nodes first",
+          `that exists, or else with ${
+            names.of("heal", true)
+          }, so that it rejoins. To begin a new ` +
+          "store, stop the other nodes first",
       );
     case "earlier_process":
       return new RunsTwiceError(id, `${reason.peer} is connected to`);
@@ -109,14 +117,16 @@ export function stopErrorOf({ action, reason }: StopDecision, self: Member): unk
       return new RunsTwiceError(id, `${reason.url} still leads to`);
     case "other_leader":
       return new JoinRefusedError(
-        `${reason.leader.url}: ${explainListedMemberOfOtherCluster(reason.leader)}`,
+        `${reason.leader.url}: ${explainListedMemberOfOtherCluster(reason.leader, names)}`,
       );
     case "listed_cluster_exists": {
       const { member, own: { clusterId, listed } } = reason;
       return new ConfigError(
-        "--cluster",
+        names.sourceOf("cluster"),
         `${member.id} at ${member.url} belongs to cluster ${listed.clusterId}, but this node's data ` +
-          `belongs to ${clusterId}: Correct the list, and keep this directory. ${JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE}`,
+          `belongs to ${clusterId}: Correct the list, and keep this directory. ${
+            joinInsteadOfBootstrapAdvice(names)
+          }`,
       );
     }
     default:
@@ -130,9 +140,10 @@ export function stopErrorOf({ action, reason }: StopDecision, self: Member): unk
  */
 export function explainFence(
   reason: Extract<StopDecision, { action: "fence" }>["reason"],
-  self: Member,
+  self: StoppingNode,
 ): string {
-  const { id } = self;
+  const { id, names } = self;
+  const join = names.of("join");
   const replace = replaceMemberCommandLine(self);
   switch (reason.kind) {
     case "other_directory": {
@@ -141,20 +152,20 @@ export function explainFence(
       return `${witness} has the cluster's data and knows ${id} by another data directory. Start ` +
         `${id} on that one if it exists. If a majority still has its data, replace the node, with ` +
         `an empty directory: ${replace}. If not, stop all nodes, run ${RECOVER_COMMAND_LINE} on the directory ` +
-        `of ${witness}, and add the others with --join. ${MEMBER_TO_RECOVER_ADVICE}. Keep this directory if ` +
+        `of ${witness}, and add the others with ${join}. ${MEMBER_TO_RECOVER_ADVICE}. Keep this directory if ` +
         `clients wrote to it (${RIVAL_STORES_DOCS_LINK})`;
     }
     case "restored":
       return `Its directory is empty, and ${reason.witness} belongs to a cluster that was ` +
         "restored or recovered. Delete the directory, then restore the same backup here, or start " +
-        "the node with --join in place of --cluster";
+        `the node with ${join} in place of ${names.of("cluster")}`;
     case "other_cluster":
       return `Its directory is empty, and ${reason.witness} has the data of another cluster, so a ` +
         `new store would hide that data. To add this node to the cluster of ${reason.witness}, ` +
-        "start it on an empty directory with --join in place of --id and --cluster. If a list is " +
+        `start it on an empty directory with ${joinInPlaceOfList(names)}. If a list is ` +
         "wrong, correct it and empty this directory";
     case "removed":
-      return REMOVED_ADVICE;
+      return removedAdvice(names);
     case "set_back":
       return "Its data directory was rolled back, and lacks entries that it has acknowledged. " +
         `Start ${id} on the newer directory if that exists. Otherwise replace the node, with an ` +
@@ -175,7 +186,7 @@ function explainRivalClusterStores(
     own: OwnMembership;
     other: QuorumConfirmedMemberList;
   },
-  self: Member,
+  self: StoppingNode,
 ): string {
   const { id } = self;
   const ownStore = describeStoreAndMembers(own, own.configuration.members);
@@ -199,27 +210,35 @@ function describeStoreAndMembers(
   return `${name}${state} (members: ${members.map(({ id }) => id).join(", ")})`;
 }
 
-function replaceMemberCommandLine({ id, url }: Member): string {
-  return `raftkv serve --join URL --replaces ${id} --advertise ${url}`;
+function replaceMemberCommandLine({ id, url, names }: StoppingNode): string {
+  return names.startWith({ join: ["URL"], replaces: id, advertise: url });
+}
+
+function joinInPlaceOfList(names: SettingNames): string {
+  return `${names.of("join")} in place of ${names.of("id")} and ${names.of("cluster")}`;
 }
 
 /** Returns the advice to an empty node whose list names a member of another cluster. */
 export function explainListedMemberOfOtherCluster(
   { clusterId }: { readonly clusterId: string },
+  names: SettingNames,
 ): string {
   return `It belongs to cluster ${clusterId}, which does not know this node. To add the node to ` +
-    "that cluster, start it with --join in place of --id and --cluster. If not, compare " +
-    "--cluster of both";
+    `that cluster, start it with ${joinInPlaceOfList(names)}. If not, compare ` +
+    `${names.of("cluster")} of both`;
 }
 
-/** The advice to a node with data whose list would bootstrap a different cluster. */
-export const JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE =
-  "--cluster only bootstraps a new cluster: to add members, start this node without it, and the " +
-  "others with --join on empty directories";
+/** Returns the advice to a node with data whose list would bootstrap a different cluster. */
+export function joinInsteadOfBootstrapAdvice(names: SettingNames): string {
+  return `${names.of("cluster")} only bootstraps a new cluster: to add members, start this node ` +
+    `without it, and the others with ${names.of("join")} on empty directories`;
+}
 
-const REMOVED_ADVICE =
-  "It was removed, or replaced. To add it again, start it with --join and an empty " +
-  "directory; with --heal on, an empty directory is enough if --cluster names a member";
+function removedAdvice(names: SettingNames): string {
+  return `It was removed, or replaced. To add it again, start it with ${names.of("join")} and an ` +
+    `empty directory; with ${names.of("heal", true)}, an empty directory is enough if ` +
+    `${names.of("cluster")} names a member`;
+}
 
 /** The command that forces a new cluster from one surviving member, after a majority is lost. */
 export const RECOVER_COMMAND_LINE = "raftkv recover --force-new-cluster";

@@ -5,6 +5,7 @@ import type { LogIndex, NodeId, StepDownReason, Term } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import { explainTlsFailure } from "../config/tls_failure.ts";
 import type { ReadFailure, ReadFile } from "../flow/disk_reads.ts";
+import type { SettingNames } from "../config/setting_names.ts";
 
 /** An event that the operator of a node should know of. */
 export type NodeEvent =
@@ -215,48 +216,57 @@ export type NodeEvent =
  * Appends advice for the operator to the reason why a peer connection failed, if the reason is a
  * known one.
  */
-export function explainPeerConnectFailure(reason: string): string {
+export function explainPeerConnectFailure(reason: string, names: SettingNames): string {
   const [, refusal = ""] =
     /(?:^Peer refused|^Refused the peer|server response): (\w+)$/.exec(reason) ?? [];
   if (reason.includes("getaddrinfo")) return `${reason} (DNS gives no address for this name)`;
-  const help = ADVICE_BY_PEER_REFUSAL.get(refusal) ?? explainTlsFailure(reason, "node");
+  const help = adviceByPeerRefusal(names).get(refusal) ?? explainTlsFailure(reason, names);
   return help === null ? reason : `${reason} (${help})`;
 }
 
-const ADVICE_BY_PEER_REFUSAL: ReadonlyMap<string, string> = new Map([
-  ["400", "it may require TLS: give this node the same --tls-mode, and use https URLs"],
-  [
-    "401",
-    "the peer requires this node to have a valid certificate that names a host and is signed by the " +
-    "peer's --tls-ca",
-  ],
-  ["bad_proof", "the secrets differ: give all members the same one"],
-  [
-    "not_a_member",
-    "the connecting node was removed, or the other node has not yet learned that it was added",
-  ],
-  [
-    "other_incarnation",
-    "a member's data directory is not the one that the cluster knows: start it on that one, or " +
-    "replace it with --join and --replaces; if a majority lost theirs, keep all directories and run " +
-    "raftkv recover --force-new-cluster on one, chosen as in docs/operations.md#a-lost-majority",
-  ],
-  ["protocol_unsupported", "the releases are too far apart: upgrade the older one"],
-  [
-    "wrong_direction",
-    "normal for a new member, to which the leader connects itself; otherwise two nodes have this id",
-  ],
-  [
-    "wrong_cluster",
-    "the two belong to different clusters: usually one has started empty without --join, and has " +
-    "bootstrapped its own; otherwise compare --cluster and --data of both",
-  ],
-  [
-    "wrong_node",
-    "a different member responds at the URL: normal during a replacement; otherwise correct " +
-    "the URL with --advertise",
-  ],
-]);
+function adviceByPeerRefusal(names: SettingNames): ReadonlyMap<string, string> {
+  return new Map([
+    [
+      "400",
+      `it may require TLS: give this node the same ${names.of("tls-mode")}, and use https URLs`,
+    ],
+    [
+      "401",
+      "the peer requires this node to have a valid certificate that names a host and is signed by the " +
+      `peer's ${names.of("tls-ca")}`,
+    ],
+    ["bad_proof", "the secrets differ: give all members the same one"],
+    [
+      "not_a_member",
+      "the connecting node was removed, or the other node has not yet learned that it was added",
+    ],
+    [
+      "other_incarnation",
+      "a member's data directory is not the one that the cluster knows: start it on that one, or " +
+      `replace it with ${names.of("join")} and ${
+        names.of("replaces")
+      }; if a majority lost theirs, ` +
+      "keep all directories and run " +
+      "raftkv recover --force-new-cluster on one, chosen as in docs/operations.md#a-lost-majority",
+    ],
+    ["protocol_unsupported", "the releases are too far apart: upgrade the older one"],
+    [
+      "wrong_direction",
+      "normal for a new member, to which the leader connects itself; otherwise two nodes have this id",
+    ],
+    [
+      "wrong_cluster",
+      "the two belong to different clusters: usually one has started empty without " +
+      `${names.of("join")}, and has bootstrapped its own; otherwise compare ` +
+      `${names.of("cluster")} and ${names.of("data")} of both`,
+    ],
+    [
+      "wrong_node",
+      "a different member responds at the URL: normal during a replacement; otherwise correct " +
+      `the URL with ${names.of("advertise")}`,
+    ],
+  ]);
+}
 
 /** The parts of a replica's state that `ReplicaObserver` watches for changes. */
 type ObservedReplicaState = Pick<

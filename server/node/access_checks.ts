@@ -21,6 +21,8 @@ import {
   type IdentityWithOrigin,
   type StartContext,
 } from "./start_mode.ts";
+import { describeSecret } from "../config/security.ts";
+import type { SettingNames } from "../config/setting_names.ts";
 
 type MachineAuth = Pick<ReplicatedMachine<unknown>, "auth">;
 
@@ -62,14 +64,14 @@ export function checkAccessBeforeRestore(start: StartContext): void {
  * @throws {ConfigError} if it has tokens and peers, but the node has no secret
  */
 export function requireSecretForRestoredTokens(
-  { credentials }: StartContext,
+  { credentials, config: { names } }: StartContext,
   { auth, members }: { readonly auth: AuthReader | undefined; readonly members: readonly Member[] },
 ): void {
   const hasTokens = auth?.isEnabled === true || credentials.hasRootToken;
   if (!hasTokens || members.length < 2 || credentials.secrets.length > 0) return;
   throw new ConfigError(
-    "--secret-file",
-    `The restored store has tokens and peers, so ${SECRET_ADVICE}`,
+    names.sourceOf("secret-file"),
+    `The restored store has tokens and peers, so ${secretAdvice(names)}`,
   );
 }
 
@@ -121,13 +123,18 @@ export function checkAccessOfStore(
  */
 function requireSharedCredentials({ config, credentials }: StartContext): void {
   if (config.appToken === undefined) return;
+  const { names } = config;
   const advice = "Not set: Give all members of a cluster the same";
-  if (config.isSecretRandom === true) throw new ConfigError("--secret", `${advice} secret`);
+  if (config.isSecretRandom === true) {
+    throw new ConfigError(names.sourceOf("secret"), `${advice} secret`);
+  }
   if (credentials.hasRootToken || config.allowUnauthenticated !== undefined) return;
   throw new ConfigError(
-    "--root-token",
+    names.sourceOf("root-token"),
     `${advice} root token, which at once locks out all clients without tokens. Or, to let anyone ` +
-      'use the store, set --allow-unauthenticated to its host names, such as "localhost"',
+      `use the store, set ${
+        names.of("allow-unauthenticated")
+      } to its host names, such as "localhost"`,
   );
 }
 
@@ -139,14 +146,15 @@ function requireSecretForTokensAndPeers({ config, credentials, urls }: StartCont
   const hasPeers = config.members.length > 1 || urls.length > 0;
   if (!hasPeers || !credentials.hasRootToken || credentials.secrets.length > 0) return;
   throw new ConfigError(
-    config.members.length > 1 ? "--cluster" : "--join",
-    `With a root token and peers, ${SECRET_ADVICE}`,
+    config.names.sourceOf(config.members.length > 1 ? "cluster" : "join"),
+    `With a root token and peers, ${secretAdvice(config.names)}`,
   );
 }
 
-const SECRET_ADVICE =
-  "the node needs a cluster secret (RAFTKV_SECRET or --secret-file), or any local " +
-  "process could connect as a member. Give all members the same one";
+function secretAdvice(names: SettingNames): string {
+  return `the node needs a ${describeSecret(names)}, or any local ` +
+    "process could connect as a member. Give all members the same one";
+}
 
 const OPEN_CLUSTER_PROBE_TIMEOUT_MS = 1_000;
 
@@ -156,12 +164,15 @@ function dependsOnStoreForTokens({ config, credentials }: StartContext): boolean
     config.appToken === undefined;
 }
 
-function openStoreError({ config: { host } }: StartContext, problem: string): ConfigError {
+function openStoreError({ config: { host, names } }: StartContext, problem: string): ConfigError {
   return new ConfigError(
-    "--listen",
+    names.sourceOf("listen"),
     `Other machines can reach ${host}, and ${problem}. Give the node a root token ` +
-      "(RAFTKV_ROOT_TOKEN or --root-token-file), which at once locks out all clients without " +
-      "tokens. Or, to let anyone use the store, set --allow-unauthenticated to the host names " +
+      `(${names.of("root-token")} or ${
+        names.of("root-token-file")
+      }), which at once locks out all ` +
+      "clients without tokens. Or, to let anyone use the store, set " +
+      `${names.of("allow-unauthenticated")} to the host names ` +
       'under which clients reach it, such as "localhost", or to "*" for all',
   );
 }

@@ -48,14 +48,13 @@ export class NodeAdmin<Result> implements AdminService {
   }
 
   async runAt(url: string, limit: TimeLimit): Promise<ProcessProbeResult> {
-    const { host, credentials } = this.#options;
     const { signal } = this.#closed;
     const timeoutMs = Math.min(limit.timeoutMs, URL_PROBE_TIMEOUT_MS);
     const lookupMsMax = Math.min(
       limit.timeoutMs - timeoutMs - RESPONSE_TRANSFER_ALLOWANCE_MS,
       DNS_LOOKUP_MS_MAX,
     );
-    return await askProcessId(url, { host, credentials, timeoutMs, lookupMsMax, signal });
+    return await askProcessId(url, { ...this.#options, timeoutMs, lookupMsMax, signal });
   }
 
   async changeMembership(

@@ -16,16 +16,16 @@ import type { NodeResources } from "./replicated_machine.ts";
  * @throws {ConfigError} if the node has `--join`, and its store has never had another member
  */
 export async function refuseJoinOnLoneStore(
-  { config: { join, dataDirectory }, host: { disk: { vfs } } }: NodeResources,
+  { config: { join, dataDirectory, names }, host: { disk: { vfs } } }: NodeResources,
   recovered: DurableState,
 ): Promise<void> {
   if (join.length === 0 || dataDirectory === null) return;
   if (showsPeers(recovered)) return await writeHadPeers(dataDirectory, { vfs });
   if (await readHadPeers(dataDirectory, { vfs })) return;
   throw new ConfigError(
-    "--join",
+    names.sourceOf("join"),
     `The store in "${dataDirectory}" has no other member, and this may be its only copy. To run it, ` +
-      "remove this setting. To join another store, set --data to a new directory",
+      `remove this setting. To join another store, set ${names.of("data")} to a new directory`,
   );
 }
 

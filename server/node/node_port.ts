@@ -88,6 +88,7 @@ export class NodePort {
       host,
       address: { host: config.host, port: config.port },
       limits,
+      names: config.names,
       budget,
       origins,
       hostFailureOf: (host) => {

@@ -8,11 +8,10 @@ import {
   type SecondStoreGuard,
   type StopDecision,
 } from "@raftkv/core/replica";
-import type { Member } from "@raftkv/core/raft";
 import { writeFence } from "@raftkv/storage";
 import { MESH_LIMITS, type SocketMesh } from "@raftkv/transport";
 import { sleep } from "../host/clock.ts";
-import { explainFence, stopErrorOf } from "../membership/stop_errors.ts";
+import { explainFence, stopErrorOf, type StoppingNode } from "../membership/stop_errors.ts";
 import type { NodeApi, NodeOptions } from "./node_options.ts";
 import type { NodePartHookRunner } from "./node_parts.ts";
 import type { ReplicaLoop } from "./replica_loop.ts";
@@ -193,7 +192,7 @@ export class NodeShutdown<Result> {
       parts.stop();
     }
     if (this.#closing !== null) return;
-    const self = { id: nodeId, url };
+    const self = { id: nodeId, url, names: this.#options.config.names };
     const error = stopErrorOf(decision, self);
     this.#closing = this.#windDown(decision, self).catch(() => {});
     onEvent({ kind: "failed", error });
@@ -205,7 +204,7 @@ export class NodeShutdown<Result> {
    * Shuts down a node that stops by itself. A fenced node first marks its data directory, and a
    * former member first finishes its requests. Any other node ends at once.
    */
-  async #windDown({ action, reason }: StopDecision, self: Member): Promise<void> {
+  async #windDown({ action, reason }: StopDecision, self: StoppingNode): Promise<void> {
     const { clusterId, config: { dataDirectory }, host: { clock, disk: { vfs } } } = this.#options;
     try {
       if (action === "fence") {

@@ -26,10 +26,7 @@ import {
 } from "../membership/listed_cluster.ts";
 import { STARTING_NODE_HEADERS } from "../membership/members_client.ts";
 import { EmptyNodePeerListener } from "../membership/empty_node_peer_listener.ts";
-import {
-  JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE,
-  throwIfDecidedToStop,
-} from "../membership/stop_errors.ts";
+import { joinInsteadOfBootstrapAdvice, throwIfDecidedToStop } from "../membership/stop_errors.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { NodePort } from "./node_port.ts";
 import type { NodeResources } from "./replicated_machine.ts";
@@ -115,7 +112,7 @@ export async function readOrResetDataDirectory(
   if (explanation !== null) {
     throwIfDecidedToStop(
       decideWhetherNodeMustStop({ kind: "fence_marker", explanation }),
-      owner.nodeId,
+      { id: owner.nodeId, names: config.names },
     );
   }
   return { owner, joinUrls };
@@ -159,9 +156,14 @@ export function chooseStartMode(
     return { kind: "bootstrap", identity, listensFirst };
   }
 
-  if (!opensPort) throw new TypeError("Cannot join a cluster without a port: Give --listen");
+  const { names } = config;
+  if (!opensPort) {
+    throw new TypeError(`Cannot join a cluster without a port: Give ${names.of("listen")}`);
+  }
   if (!heals && members.length > 0) {
-    const reason = "Its node is joining an existing cluster, but --cluster bootstraps a new one";
+    const reason = `Its node is joining an existing cluster, but ${
+      names.of("cluster")
+    } bootstraps a new one`;
     throw new DirectoryUnusableError(directory, reason);
   }
   return isHealing ? { kind: "heal", directory, identity } : { kind: "join", directory };
@@ -206,8 +208,9 @@ async function delayStartToWarnListedMembers(
 ): Promise<void> {
   const { host, config, port, signal, onEvent } = start;
   if (port === null || config.members.length < 2 || !bootstrapsOtherCluster(config, owner)) return;
-  port.problem =
-    `The directory has the data of ${owner.nodeId}. ${JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE}`;
+  port.problem = `The directory has the data of ${owner.nodeId}. ${
+    joinInsteadOfBootstrapAdvice(config.names)
+  }`;
   onEvent({ kind: "list_ignored", problem: port.problem });
   port.open({ [STARTING_NODE_HEADERS.keepsData]: owner.clusterId });
   await sleep(host.clock, config.timing.electionTimeoutMsMax, signal);
@@ -275,7 +278,7 @@ async function refuseIfFormerPeerDials(start: StartContext, identity: NodeIdenti
   const [peer] = oldPeers.members;
   if (peer === undefined) return;
   const verdict = decideWhetherNodeMustStop({ kind: "former_peer", peer, url: node.url });
-  throwIfDecidedToStop(verdict, node.id);
+  throwIfDecidedToStop(verdict, { id: node.id, names: start.config.names });
 }
 
 function emptyNodeOf(start: StartContext, { nodeId: id, clusterId }: NodeIdentity): EmptyNode {

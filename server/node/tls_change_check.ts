@@ -5,7 +5,7 @@ import type { Member } from "@raftkv/core/raft";
 import { hasRunWithoutDerivedCa } from "@raftkv/storage";
 import { ConfigError } from "../config/config_sources.ts";
 import { isLoopback } from "../config/listen_address.ts";
-import { derivedTlsOf, PLAIN_TEXT_REMEDIES } from "../config/tls_settings.ts";
+import { derivedTlsOf, plainTextRemedies } from "../config/tls_settings.ts";
 import { PORTLESS_NODE_URL, type StartContext } from "./start_mode.ts";
 
 /**
@@ -22,23 +22,25 @@ export async function checkMayDeriveCa(
     readonly loggedUrl?: string | undefined;
   },
 ): Promise<void> {
-  const { dataDirectory: directory, url, join } = config;
+  const { dataDirectory: directory, url, join, names } = config;
   if (derivedTlsOf(config)?.isExplicit !== false || directory === null) return;
   if (logged?.length === 1 && isPlainLocalUrl(logged[0]!.url)) return;
   if (await hasRunWithoutDerivedCa(directory, { vfs })) {
     throw new ConfigError(
-      "--tls-mode",
+      names.sourceOf("tls-mode"),
       "Not set: Certificates from the secret may lock out the clients of this node, which last ran " +
-        "without them. If clients and peers trust the output of raftkv ca, set --tls-mode required. " +
-        "To keep certificate files, set --tls-cert, --tls-key and --tls-ca as before. " +
-        PLAIN_TEXT_REMEDIES,
+        "without them. If clients and peers trust the output of raftkv ca, set " +
+        `${names.of("tls-mode", "required")}. To keep certificate files, set ${
+          names.of("tls-cert")
+        }, ` +
+        `${names.of("tls-key")} and ${names.of("tls-ca")} as before. ${plainTextRemedies(names)}`,
     );
   }
   // After `optional`, only an `https` URL in the settings shows that the clients have moved.
   if (loggedUrl.startsWith("http:") && url === null && join.length === 0) {
     throw new ConfigError(
-      "--tls-mode",
-      `Not set: The node requires TLS, but is known as "${loggedUrl}". ${PLAIN_TEXT_REMEDIES}`,
+      names.sourceOf("tls-mode"),
+      `Not set: The node requires TLS, but is known as "${loggedUrl}". ${plainTextRemedies(names)}`,
     );
   }
 }

@@ -35,6 +35,7 @@ import { clusterOperation, type ParsedFields } from "./operation.ts";
 import type { AnyMachineCall } from "../service/calls/service_call.ts";
 import type { Host } from "../host/host.ts";
 import { randomlySeededPrng } from "../host/random.ts";
+import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names";
 
 /** The maximum length of each list in a membership change, since the whole change is one log entry. */
 const CHANGE_LIST_LENGTH_MAX = 64;
@@ -272,8 +273,9 @@ async function checkUrlReachesProcess(
   },
 ): Promise<void> {
   const found = await admin.runAt(url, { timeoutMs });
-  const advice =
-    "It may be a clone: to add it, start it with --join and its own URL as --advertise.";
+  const advice = `It may be a clone: to add it, start it with ${
+    describeFlagEnvAndOption("--join")
+  } and its own URL as ${describeFlagEnvAndOption("--advertise")}.`;
   if ("reason" in found) {
     const message =
       `The node that asks to heal was not reached at ${url} (${found.reason}). ${advice}`;

@@ -54,7 +54,7 @@ export class ClusterPrinter {
         if (!this.#isWorthPrinting(event.node, event.report)) return null;
         return event.report.event === "leader_elected"
           ? `leads in term ${event.report.term}`
-          : describeReport(event.report, event.node);
+          : describeReport(event.report, event);
       case "stray_line":
         return event.line;
       case "died":

@@ -2,11 +2,13 @@
 
 import {
   NODE_SETTINGS,
+  type NodeConfig,
   type NodeEvent,
   startEmbeddedNode,
   type StoreNode,
   variableOf,
 } from "@raftkv/server";
+import type { ProgramSettings } from "@raftkv/server/config";
 import { formatLineAsText, isLogged } from "@raftkv/server/log";
 import { variableNamesToCheck } from "@raftkv/server/variables";
 import { batching } from "../channel/batching.ts";
@@ -14,7 +16,8 @@ import { transferablesOf } from "../channel/messages.ts";
 import { NodeEnd } from "../channel/node_end.ts";
 import { describingEvents } from "../described_events.ts";
 import { OwnNode } from "../in_process_transport.ts";
-import { collectGivenSettings, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
+import { withMissingPermission } from "../error_messages.ts";
+import { collectGivenSettings } from "../read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "../directory_in_use.ts";
 import { memberConfigOf } from "./member_config.ts";
 import type { MessageFromWorker, MessageToWorker, StartRequest } from "./messages.ts";
@@ -50,7 +53,7 @@ async function run(request: StartRequest): Promise<void> {
     variables: request.variables,
   });
   const node = await startNodeForApp(settings, request).catch((error) => {
-    throw settings.wording.ofError(error);
+    throw withMissingPermission(error);
   }).catch(rethrowerWithInUseAdvice(DIRECTORY_IN_USE_ADVICE));
   // `finished` reports a failure of the stop.
   const close = () => void node.close().catch(() => {});
@@ -60,15 +63,14 @@ async function run(request: StartRequest): Promise<void> {
 }
 
 async function startNodeForApp(
-  settings: GivenSettingsAndFlagRewriter,
+  settings: ProgramSettings,
   request: StartRequest,
 ): Promise<StoreNode> {
-  const { wording } = settings;
   const config = memberConfigOf(settings);
-  const onEvent = eventSender({ config, wording }, request);
+  const onEvent = eventSender(config, request);
   const node = await startEmbeddedNode(config, { onEvent, signal: closing.signal });
   channel = new NodeEnd(
-    new OwnNode(node, wording),
+    new OwnNode(node),
     batching((messages) => workerScope.postMessage(messages, transferablesOf(messages))),
   );
   const { nodeId, url } = node;
@@ -81,14 +83,14 @@ async function startNodeForApp(
  * block the member's thread on a full pipe.
  */
 function eventSender(
-  setup: Parameters<typeof describingEvents>[0],
+  config: NodeConfig,
   { takesEvents }: StartRequest,
 ): (event: NodeEvent) => void {
-  return describingEvents(setup, (event, line) => {
+  return describingEvents(config, (event, line) => {
     if (takesEvents) {
       const packed = "error" in event ? { ...event, error: packError(event.error) } : event;
       workerScope.postMessage({ kind: "event", event: packed });
-    } else if (isLogged(line.level, setup.config.logLevel ?? "info")) {
+    } else if (isLogged(line.level, config.logLevel ?? "info")) {
       workerScope.postMessage({ kind: "log", line: formatLineAsText(line, new Date()) });
     }
   });

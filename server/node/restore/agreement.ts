@@ -8,6 +8,7 @@
 import { type CommitWithTermHistory, compareHistories } from "@raftkv/core/identity";
 import type { LogIndex, Term } from "@raftkv/core/raft";
 import * as z from "zod";
+import type { SettingNames } from "../../config/setting_names.ts";
 
 /**
  * How well a member's backups fit the request, from worst to best. A request for the latest state is
@@ -79,17 +80,25 @@ export function byMerit(a: Pick<Offer, "fit" | "index" | "isSound">, b: typeof a
  */
 export function decideRestore(
   offers: ReadonlyMap<string, Offer>,
-  { url, isExplicit }: { readonly url: string; readonly isExplicit: boolean },
+  { url, isExplicit, names }: {
+    readonly url: string;
+    readonly isExplicit: boolean;
+    readonly names: SettingNames;
+  },
 ): RestoreStep {
   const own = offers.get(url)!;
   const all = [...offers];
   const wait = (reason: string) => ({ kind: "wait", reason } as const);
   for (const [at, { mark, list, id }] of all) {
-    if (mark !== own.mark) return wait(`${at} has another value of --restore`);
+    if (mark !== own.mark) return wait(`${at} has another value of ${names.of("restore")}`);
     if (`${list}` !== `${own.list}`) {
-      return wait(`${at} lists the members ${list}, but this node ${own.list}: ${LIST_ADVICE}`);
+      return wait(
+        `${at} lists the members ${list}, but this node ${own.list}: ${listAdvice(names)}`,
+      );
     }
-    if (at !== url && id === own.id) return wait(`${at} has the id ${id} too: Correct --id`);
+    if (at !== url && id === own.id) {
+      return wait(`${at} has the id ${id} too: Correct ${names.of("id")}`);
+    }
   }
   const [bestUrl, best] = all.toSorted(([, a], [, b]) => byMerit(a, b))[0]!;
   if (!best.isSound) {
@@ -111,7 +120,8 @@ export function decideRestore(
   if (survivorUrl !== undefined && !isExplicit) {
     const reason =
       `The data directory of ${survivorUrl} may have later writes than any backup. To keep them, ` +
-      "remove --restore and start the members that have their data; if they are no majority, run " +
+      `remove ${names.of("restore")} and start the members that have their data; if they are no ` +
+      "majority, run " +
       "raftkv recover --force-new-cluster on that directory. To drop them, add a moment, as in " +
       "STORE@2100-01-01T00:00:00Z";
     return { kind: "refuse", reason };
@@ -134,9 +144,11 @@ export function newestOf(offers: ReadonlyMap<string, Offer>): [string, Offer] {
   return [...offers].reduce((newest, each) => each[1].index > newest[1].index ? each : newest);
 }
 
-/** The remedy for a member that the restore waits for in vain. */
-export const LIST_ADVICE =
-  "Give all members the same --cluster, or the same --join with all their URLs";
+/** Returns the remedy for a member that the restore waits for in vain. */
+export function listAdvice(names: SettingNames): string {
+  return `Give all members the same ${names.of("cluster")}, or the same ${names.of("join")} with ` +
+    "all their URLs";
+}
 
 /** Whether two sources are proved to be of different stores or histories. */
 export function contradicts(a: Offer["source"], b: Offer["source"]): boolean {

@@ -44,8 +44,9 @@ export async function checkMayFoundStore(start: StartContext): Promise<void> {
 }
 
 async function findRefusal(start: StartContext): Promise<Error | null> {
-  for (const target of openTargets(start.config.backups, start)) {
-    const flag = target.isRemote ? "--backup-url" : "--backup-dir";
+  const { backups, names } = start.config;
+  for (const target of openTargets(backups, start)) {
+    const setting = target.isRemote ? "backup-url" : "backup-dir";
     let stores;
     try {
       stores = await storesWithDataIn(await listTarget(target));
@@ -53,7 +54,9 @@ async function findRefusal(start: StartContext): Promise<Error | null> {
       start.signal.throwIfAborted();
       return new Error(
         `Cannot begin an empty store, since "${target.location}" may hold the backups of another: ` +
-          `${describeTargetFailure(cause)}. Correct ${flag}, or remove it to begin without it`,
+          `${describeTargetFailure(cause)}. Correct ${
+            names.of(setting)
+          }, or remove it to begin without it`,
         { cause },
       );
     }
@@ -62,10 +65,12 @@ async function findRefusal(start: StartContext): Promise<Error | null> {
       ? [`the store ${stores[0]}`, stores[0]]
       : [`the stores ${stores.join(", ")} (see raftkv snapshot list)`, "STORE"];
     return new ConfigError(
-      flag,
+      names.sourceOf(setting),
       `This node has no data, but "${target.location}" has backups of ${which}. If a volume is ` +
-        `missing, mount it. To restore, start all members with --restore set to ${store}. To begin ` +
-        `empty on purpose, set ${flag} to another place`,
+        `missing, mount it. To restore, start all members with ${
+          names.of("restore")
+        } set to ${store}. ` +
+        `To begin empty on purpose, set ${names.of(setting)} to another place`,
     );
   }
   return null;

@@ -30,6 +30,7 @@ import type { RestoreSource } from "../../config/restore_setting.ts";
 import { recoveredMembers } from "../recovered_state.ts";
 import type { StartContext } from "../start_mode.ts";
 import { byMerit, contradicts, type Offer } from "./agreement.ts";
+import type { SettingNames } from "../../config/setting_names.ts";
 
 /** An offer travels in a header, so it has only so many terms. */
 const OFFERED_TERMS_MAX = 32;
@@ -83,6 +84,7 @@ export async function findCandidate(
   start: StartContext,
   { source, owner }: { readonly source: RestoreSource; readonly owner: NodeIdentity | null },
 ): Promise<Candidate> {
+  const { names } = start.config;
   const lacking = (fit: Offer["fit"], error: unknown) =>
     ({ fit, index: 0, isSound: false, source: null, members: [], error }) as const;
   try {
@@ -95,7 +97,7 @@ export async function findCandidate(
           });
         }),
     );
-    checkNotRestoredBefore(source, { listings, owner });
+    checkNotRestoredBefore(source, { listings, owner, names });
     const histories = source.isFile
       ? [await findFile(start, source.name)]
       : await Array.fromAsync(listings, (listing) => findHistory(listing, source.name));
@@ -105,7 +107,9 @@ export async function findCandidate(
     );
     if (other !== undefined && contradicts(best!.source, other.source)) {
       throw new RestoreChoiceError(
-        "--backup-dir and --backup-url have different histories: Remove one",
+        `${names.of("backup-dir")} and ${
+          names.of("backup-url")
+        } have different histories: Remove one`,
       );
     }
     const missing =
@@ -121,10 +125,10 @@ export async function findCandidate(
   }
 }
 
-async function findFile({ host }: StartContext, path: string): Promise<History | null> {
+async function findFile({ host, config }: StartContext, path: string): Promise<History | null> {
   if (await host.disk.list(path).catch(() => null) !== null) {
     throw new RestoreChoiceError(
-      `"${path}" is a directory: Set --backup-dir to it, and name a store`,
+      `"${path}" is a directory: Set ${config.names.of("backup-dir")} to it, and name a store`,
     );
   }
   const target = new DirectoryTarget(dirname(path), host);
@@ -137,7 +141,8 @@ async function findFile({ host }: StartContext, path: string): Promise<History |
  */
 function checkNotRestoredBefore(
   source: RestoreSource,
-  { listings, owner }: {
+  { listings, owner, names }: {
+    readonly names: SettingNames;
     readonly listings: readonly TargetListing[];
     readonly owner: NodeIdentity | null;
   },
@@ -148,8 +153,8 @@ function checkNotRestoredBefore(
   const successor = listings.flatMap(({ backups }) => backups).findLast(isSuccessor)?.storeId;
   if (successor === undefined && (owner === null || !isSuccessor(owner))) return;
   const [which, remedy] = successor === undefined
-    ? ["in this data directory", "To keep it, remove --restore"]
-    : [successor, `To restore that one, set --restore to ${successor}`];
+    ? ["in this data directory", `To keep it, remove ${names.of("restore")}`]
+    : [successor, `To restore that one, set ${names.of("restore")} to ${successor}`];
   const again = source.isFile
     ? "rename the file"
     : `name a moment that was not restored before, such as ${source.name}@2100-01-01T00:00:00Z for the latest`;

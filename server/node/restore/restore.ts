@@ -68,7 +68,8 @@ export async function restoreIfAsked(start: StartContext, machine: Machine): Pro
     const candidate = await findCandidate(start, { source, owner });
     await new Restore(start, { machine, source, directory, candidate, survivor, joined }).run();
   } catch (error) {
-    throw error instanceof RestoreChoiceError ? new ConfigError("--restore", error.message) : error;
+    if (!(error instanceof RestoreChoiceError)) throw error;
+    throw new ConfigError(start.config.names.sourceOf("restore"), error.message);
   } finally {
     lock.release();
   }
@@ -186,7 +187,8 @@ class Restore {
     });
     if (found.kind !== "ready") return found;
     const isExplicit = source.isFile || source.momentMs !== null;
-    const step = decideRestore(found.offers, { url: this.#url, isExplicit });
+    const { names } = this.#start.config;
+    const step = decideRestore(found.offers, { url: this.#url, isExplicit, names });
     if (step.kind === "restore") return found;
     if (step.kind === "offer_tokens") {
       this.#offer.tokens = await readTokens(candidate.history!, {

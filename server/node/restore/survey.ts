@@ -10,7 +10,8 @@ import {
   UNLIMITED_DNS_WAIT_OPTION,
 } from "../../membership/members_client.ts";
 import { PORTLESS_NODE_URL } from "../start_mode.ts";
-import { LIST_ADVICE, type Offer, OFFER_SCHEMA } from "./agreement.ts";
+import { listAdvice, type Offer, OFFER_SCHEMA } from "./agreement.ts";
+import type { SettingNames } from "../../config/setting_names.ts";
 
 const POLL_TIMEOUT_MS = 2_000;
 
@@ -45,6 +46,7 @@ interface Asker {
 /** Asks all listed and former members once. */
 export async function surveyMembers(client: MembersClientOptions, asker: Asker): Promise<Survey> {
   const { url: own, offer, formerUrls, hasWholeList } = asker;
+  const { names } = client.config;
   // A listed member may have its former address with another scheme.
   const listed = new Set(offer.list.map((url) => new URL(url).host));
   const known = [
@@ -76,8 +78,8 @@ export async function surveyMembers(client: MembersClientOptions, asker: Asker):
     const reason = found
       ? null
       : offer.list.includes(url)
-      ? explainAbsence(result!, offer)
-      : explainRival(result, asker);
+      ? explainAbsence(result!, { ...offer, names })
+      : explainRival(result, { ...asker, names });
     if (reason !== null) return { kind: "wait", reason: `${url} ${reason}` };
     if (found && offer.list.includes(url)) offers.set(url, found);
   }
@@ -102,25 +104,30 @@ function offerIn(result: MembersResult | undefined): Offer | undefined {
   return result?.kind === "restoring" ? OFFER_SCHEMA.safeParse(result.offer).data : undefined;
 }
 
+interface Named {
+  readonly names: SettingNames;
+}
+
 /** Says why a listed member does not take part. */
-function explainAbsence(result: MembersResult, { mark }: Offer): string {
+function explainAbsence(result: MembersResult, { mark, names }: Offer & Named): string {
+  const restore = names.of("restore");
   if (result.kind === "responded") {
     return markIn(result.list.clusterId) === mark
       ? "has joined this restore, and waits for data that may be lost: Restart it"
-      : "still serves a store: Restart it with the same --restore";
+      : `still serves a store: Restart it with the same ${restore}`;
   }
   if (result.kind === "silent") {
     return `does not respond (${result.reason}): Start it, or read in its log why it has ` +
-      `stopped. Leave it out of the list only if its backups are lost too. ${LIST_ADVICE}`;
+      `stopped. Leave it out of the list only if its backups are lost too. ${listAdvice(names)}`;
   }
   const reason = result.kind === "refused" ? result.error.message : result.reason;
-  return `does not wait for the restore (${reason}): Restart it with the same --restore and secret`;
+  return `does not wait for the restore (${reason}): Restart it with the same ${restore} and secret`;
 }
 
 /** Says why a former member forbids the restore; null if it does not. */
 function explainRival(
   result: MembersResult | undefined,
-  { formerClusterIds }: Asker,
+  { formerClusterIds, names }: Asker & Named,
 ): string | null {
   if (result?.kind === "silent" && result.isBarred) {
     return `may still serve the old store, and cannot be asked: ${result.reason}. ` +
@@ -130,5 +137,5 @@ function explainRival(
   const mayServe = result?.kind === "responded"
     ? formerClusterIds.includes(result.list.clusterId)
     : result?.kind === "refused" && result.from !== null;
-  return mayServe ? "still serves the old store: Stop it, or remove --restore" : null;
+  return mayServe ? `still serves the old store: Stop it, or remove ${names.of("restore")}` : null;
 }

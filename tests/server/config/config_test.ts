@@ -13,6 +13,7 @@ import {
 } from "../../../server/config/config_sources.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { FLAG_NAMES } from "../../../server/config/setting_names.ts";
 
 interface Given {
   readonly flags?: ConfigSources["flags"];
@@ -52,6 +53,7 @@ const CLUSTER = "n1=http://10.0.0.1:8001,n2=http://10.0.0.2:8001,n3=http://10.0.
 
 Deno.test("the default configuration is a single node that listens on 127.0.0.1:8001", () => {
   assertEquals(load({}), {
+    names: FLAG_NAMES,
     id: null,
     host: "127.0.0.1",
     port: 8001,

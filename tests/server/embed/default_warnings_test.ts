@@ -8,7 +8,7 @@ import {
   DISTINCT_ERRORS_PRINTED_MAX,
   ERROR_DEDUP_RESET_MS,
 } from "../../../server/embed/default_warnings.ts";
-import { FlagRewriter } from "../../../server/embed/wording.ts";
+import { SettingNames } from "../../../server/config/setting_names.ts";
 import { run } from "../../../tools/run.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { Program } from "../../support/harness/program.ts";
@@ -22,7 +22,7 @@ const [OK, HIGH, FULL] = (["memory_ok", "memory_high", "memory_full"] as const)
   .map((kind): NodeEvent => ({ kind, ...MEMORY }));
 
 function newWarnings(): DefaultWarnings {
-  return new DefaultWarnings(new FlagRewriter(new Map()), null);
+  return new DefaultWarnings({ names: new SettingNames("options"), dataDirectory: null });
 }
 
 Deno.test("DefaultWarnings warns once per problem, and again only after the problem has cleared and recurred", () => {

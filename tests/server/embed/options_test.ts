@@ -8,6 +8,7 @@ import { optionNameOfSetting } from "../../../server/embed/option_names.ts";
 import { nodeSetupFromOptions } from "../../../server/embed/read_options.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { heavy } from "../../support/heavy.ts";
+import { valuesOf } from "../../../server/embed/shared_nodes.ts";
 
 const TOKEN = "a-token-with-all-rights";
 const SECRET = "a secret of the members";
@@ -137,7 +138,7 @@ Deno.test("each option gives the same config as its flag, whether passed directl
         { [option]: value, settings: { ...others, [name]: text } },
       ]
     ) {
-      assertEquals(nodeSetupFromOptions(options).config, expected, name);
+      assertEquals(valuesOf(nodeSetupFromOptions(options).config), valuesOf(expected), name);
     }
   }
 });

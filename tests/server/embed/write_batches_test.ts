@@ -13,7 +13,6 @@ import type { RunningNode, StoreNode } from "@raftkv/server";
 import { SESSION_WINDOW } from "../../../client/request/write_session.ts";
 import { systemTimers } from "../../../client/time/timers.ts";
 import { OwnNode } from "../../../server/embed/in_process_transport.ts";
-import { FlagRewriter } from "../../../server/embed/wording.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
 import { Members } from "./member/members.ts";
@@ -180,7 +179,7 @@ Deno.test("concurrent writes all complete in call order if the client's session 
     discover: false,
     timeoutMs: 60_000,
     timers: { ...systemTimers, dateMs: () => Date.now() + skippedMs },
-    ...new OwnNode(store.node as StoreNode, new FlagRewriter(new Map())).clientOptions(),
+    ...new OwnNode(store.node as StoreNode).clientOptions(),
   });
   await kv.put("key", "first");
   const writes = Array.from({ length: 200 }, (_, at) => kv.put("key", at));
@@ -197,7 +196,7 @@ function handleOf(node: RunningNode, time: VirtualTime): Kv {
     discover: false,
     timers: time,
     timeoutMs: PATIENT.timeoutMs,
-    ...new OwnNode(node as StoreNode, new FlagRewriter(new Map())).clientOptions(),
+    ...new OwnNode(node as StoreNode).clientOptions(),
   });
 }
 

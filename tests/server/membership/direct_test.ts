@@ -4,6 +4,7 @@ import { assertEquals } from "@std/assert";
 import { sendMembersRequest } from "../../../server/membership/members_client.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
+import { FLAG_NAMES } from "../../../server/config/setting_names.ts";
 
 const TLS_HANDSHAKE = 0x16;
 
@@ -24,7 +25,14 @@ async function firstByte(ask: (url: string) => Promise<unknown>): Promise<number
 Deno.test("nodes and commands use TLS for an https URL", async () => {
   const { signal } = new AbortController();
   const bytes = await Promise.all([
-    firstByte((url) => sendMembersRequest(url, { host: systemHost, timeoutMs: 4_000, signal })),
+    firstByte((url) =>
+      sendMembersRequest(url, {
+        host: systemHost,
+        config: { names: FLAG_NAMES },
+        timeoutMs: 4_000,
+        signal,
+      })
+    ),
     firstByte((url) => raftkv(["get", "a", "--timeout", "4s", "--node", url])),
     firstByte((url) => raftkv(["health", "--timeout", "4s", "--node", url])),
   ]);
@@ -46,6 +54,7 @@ Deno.test("sendMembersRequest follows a 307 redirect over plain HTTP and resends
   );
   const { kind } = await sendMembersRequest(`http://127.0.0.1:${server.addr.port}`, {
     host: systemHost,
+    config: { names: FLAG_NAMES },
     timeoutMs: 60_000,
     signal: new AbortController().signal,
     body: { remove: ["n3"] },

@@ -5,6 +5,7 @@ import type { MemberJson } from "@raftkv/core/api";
 import { joinCluster } from "../../../server/membership/join.ts";
 import type { NodeEvent } from "../../../server/monitor/node_events.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
+import { FLAG_NAMES } from "../../../server/config/setting_names.ts";
 
 Deno.test("joinCluster waits and warns while a member advertises an undialable URL such as 0.0.0.0", async () => {
   const own = "http://127.0.0.1:8004";
@@ -19,6 +20,7 @@ Deno.test("joinCluster waits and warns while a member advertises an undialable U
     return Response.json({ ...state, members: known });
   });
   const { clusterId, nodeId, members } = await joinCluster({
+    config: { names: FLAG_NAMES },
     host: systemHost,
     run: "1",
     urls: [`http://127.0.0.1:${door.addr.port}`],

@@ -6,6 +6,7 @@ import { LearnerProgressReporter } from "../../../server/membership/learner_prog
 import { systemHost } from "../../../server/host/system_host.ts";
 import { until } from "../../support/harness/until.ts";
 import { ManualClock } from "../../support/host.ts";
+import { FLAG_NAMES } from "../../../server/config/setting_names.ts";
 
 const [N1, N2, N3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
 const STRANGER = configurationOf([{ id: N1, url: "http://n1" }]);
@@ -18,6 +19,7 @@ function reportsOf(configurations: readonly typeof STRANGER[]): string[] {
   const kinds: string[] = [];
   const replica = { id: N2, leaderId: N1, configuration: STRANGER, status: () => fail() };
   const reporter = new LearnerProgressReporter({
+    names: FLAG_NAMES,
     clock: systemHost.clock,
     replica,
     registeredUrl: () => "http://n2",
@@ -54,6 +56,7 @@ Deno.test("a learner emits catching_up once per percentage, even if its progress
   let samples = 0;
   const status = { appliedIndex: 1_000 } as NodeStatus;
   new LearnerProgressReporter({
+    names: FLAG_NAMES,
     clock,
     replica: { id: N2, leaderId: N1, configuration: STRANGER, status: () => status },
     registeredUrl: () => "http://n2",

@@ -6,6 +6,7 @@ import type { Replica } from "@raftkv/core/replica";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { RemovalCheck } from "../../../server/membership/removal_check.ts";
 import { ManualClock } from "../../support/host.ts";
+import { FLAG_NAMES } from "../../../server/config/setting_names.ts";
 
 const PAUSE_MS = 100;
 const MEMBERS = ["n1", "n2"].map((id) => ({ id: id as NodeId, url: `http://${id}.invalid` }));
@@ -36,6 +37,7 @@ function startCheck() {
     status: () => ({ commitIndex: 1 }),
   };
   new RemovalCheck({
+    config: { names: FLAG_NAMES },
     host: { ...systemHost, clock, network: { ...systemHost.network, fetch } },
     replica: replica as unknown as Replica<unknown>,
     transport: { isUp: () => clock.nowMs() > 0 },

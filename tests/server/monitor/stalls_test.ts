@@ -15,7 +15,7 @@ const IDLE = {
 function logOf(seconds: readonly number[], writeAt: (second: number) => number | null): string[] {
   const lines: string[] = [];
   const stalls = new StallDetector((event) =>
-    lines.push(describeReport(eventToReport(event), "n1"))
+    lines.push(describeReport(eventToReport(event), { node: "n1" }))
   );
   const status = {
     role: "follower",

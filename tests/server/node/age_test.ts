@@ -20,6 +20,7 @@ import { raftkv } from "../../cli/fake_surroundings.ts";
 import { hostWithClock } from "../../support/host.ts";
 import { clientOf, foundStore, withTls } from "../membership/volumes.ts";
 import { heavy } from "../../support/heavy.ts";
+import { FLAG_NAMES } from "../../../server/config/setting_names.ts";
 
 const [HOUR_MS, MIB] = [3_600_000, 2 ** 20];
 const flags = { data: ":memory:", listen: "127.0.0.1:0" };
@@ -98,7 +99,7 @@ Deno.test("a node emits snapshot_installed when it catches up from a snapshot", 
     () => site.events.find(({ kind }) => kind === "snapshot_installed"),
   );
   assertMatch(
-    describeReport(eventToReport(event), "n3"),
+    describeReport(eventToReport(event), { node: "n3" }),
     /^installed a snapshot .* up to entry \d+$/,
   );
 });
@@ -115,6 +116,7 @@ Deno.test("joinCluster reports a repeated failure only once per URL", async () =
   const urls = ["http://a.test", "http://b.test"];
   await assertRejects(() =>
     joinCluster({
+      config: { names: FLAG_NAMES },
       host: { ...host, network: { ...host.network, fetch } },
       run: "1",
       urls,

@@ -7,6 +7,7 @@ import {
   type NodeEvent,
   ReplicaObserver,
 } from "../../../server/monitor/node_events.ts";
+import { FLAG_NAMES } from "../../../server/config/setting_names.ts";
 
 const INTACT = { isWhole: true, isStateLost: false, lost: [] };
 const LOST = [positionOf(2, 1), positionOf(3, 1)];
@@ -59,10 +60,13 @@ Deno.test("a leader logs why it stepped down, even if it learns of the new leade
     { leaderId: "n3", term: 1 },
     { leaderId: "n1", term: 2, stepDownReason: "later_term" },
   ];
-  assertEquals(eventsOf(changes)[1]!.map((event) => describeReport(eventToReport(event), "n3")), [
-    "stepped down, and is in term 2: another member has begun a later term",
-    "n1 leads in term 2",
-  ]);
+  assertEquals(
+    eventsOf(changes)[1]!.map((event) => describeReport(eventToReport(event), { node: "n3" })),
+    [
+      "stepped down, and is in term 2: another member has begun a later term",
+      "n1 leads in term 2",
+    ],
+  );
 });
 
 Deno.test("ReplicaObserver emits damaged once for lost log entries, and repaired when they are restored", () => {
@@ -87,17 +91,17 @@ Deno.test("ReplicaObserver emits short_of_room once for a full disk, and has_roo
 
 Deno.test("explainPeerConnectFailure names a forgotten --join as the usual cause of wrong_cluster", () => {
   assertMatch(
-    explainPeerConnectFailure("Peer refused: wrong_cluster"),
+    explainPeerConnectFailure("Peer refused: wrong_cluster", FLAG_NAMES),
     /usually .* without --join/,
   );
 });
 
 Deno.test("explainPeerConnectFailure adds advice to a bad_proof peer refusal and leaves other reasons unchanged", () => {
   for (const by of ["Peer refused", "Refused the peer"]) {
-    const text = explainPeerConnectFailure(`${by}: bad_proof`);
+    const text = explainPeerConnectFailure(`${by}: bad_proof`, FLAG_NAMES);
     assertEquals(text, `${by}: bad_proof (the secrets differ: give all members the same one)`);
   }
   for (const reason of ["Connection closed (1005)", "Peer refused: superseded", "bad_proof"]) {
-    assertEquals(explainPeerConnectFailure(reason), reason);
+    assertEquals(explainPeerConnectFailure(reason, FLAG_NAMES), reason);
   }
 });

@@ -2,7 +2,6 @@
 
 import { assertEquals } from "@std/assert";
 import { OwnNode } from "../../../server/embed/in_process_transport.ts";
-import { FlagRewriter } from "../../../server/embed/wording.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import type { Plan } from "../../../sim/nodes/plan.ts";
 import { planOf } from "../../../sim/nodes/run.ts";
@@ -69,6 +68,6 @@ export function embeddedOptionsOf(
   };
   const transport = way === "member"
     ? channelTo(run!.node!, { toNode: carry, toApp: carry }).clientOptions()
-    : new OwnNode(run!.node!, new FlagRewriter(new Map())).clientOptions();
+    : new OwnNode(run!.node!).clientOptions();
   return { ...options, discover: false, ...transport };
 }

@@ -6,7 +6,6 @@ import { batching } from "../../../server/embed/channel/batching.ts";
 import type { MessageToApp, MessageToNode } from "../../../server/embed/channel/messages.ts";
 import { NodeEnd } from "../../../server/embed/channel/node_end.ts";
 import { OwnNode } from "../../../server/embed/in_process_transport.ts";
-import { FlagRewriter } from "../../../server/embed/wording.ts";
 
 /** Carries the messages of each direction to the function that it is given. */
 export interface Carrier {
@@ -18,7 +17,7 @@ export interface Carrier {
 export function channelTo(node: RunningNode, carrier: Carrier): AppEnd {
   const app = new AppEnd(carrier.toNode((messages) => served.receive(messages)));
   const served: NodeEnd = new NodeEnd(
-    new OwnNode(node as StoreNode, new FlagRewriter(new Map())),
+    new OwnNode(node as StoreNode),
     carrier.toApp((messages) => app.receive(messages)),
   );
   return app;

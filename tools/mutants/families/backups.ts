@@ -112,7 +112,7 @@ export const BACKUPS: readonly Mutant[] = [
     row: "own 677",
     bug: "a setting that was left in place restores the old data again after a second loss",
     file: "server/node/restore/local_sources.ts",
-    anchor: "checkNotRestoredBefore(source, { listings, owner });",
+    anchor: "checkNotRestoredBefore(source, { listings, owner, names });",
     replacement: "",
     killer: namedTest("server/restore/rules_test.ts", "a restore is not repeated"),
   },

@@ -71,7 +71,7 @@ const REPORTS: readonly NodeReport[] = [
 Deno.test("node reports round-trip through JSON and parseReport, and each is described in one line", () => {
   for (const report of REPORTS) {
     assertEquals(parseReport(JSON.stringify(report)), report);
-    assert(!describeReport(report, null).includes("\n"));
+    assert(!describeReport(report, { node: null }).includes("\n"));
   }
   for (const line of ["", "{", "null", "[]", '{"event": "other"}', '"started"']) {
     assertEquals(parseReport(line), null, line);

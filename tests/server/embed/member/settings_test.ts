@@ -16,12 +16,7 @@ type Variables = Readonly<Record<string, string>>;
 const PLACE = { directory: "data", listen: "127.0.0.1:8091" };
 
 function configOf(options: Partial<OpenOptions>, variables: Variables | null = null) {
-  const settings = collectGivenSettings(options, { variables });
-  try {
-    return memberConfigOf(settings);
-  } catch (error) {
-    throw settings.wording.ofError(error);
-  }
+  return memberConfigOf(collectGivenSettings(options, { variables }));
 }
 
 function refusalOf(options: Partial<OpenOptions>, variables: Variables | null = null): string {
