@@ -9,9 +9,12 @@ import { checkExactlyOnce, checkWriteOrder } from "./checks/writes.ts";
 import type { RecordingTracer } from "./recording_tracer.ts";
 import type { Stage } from "./stage.ts";
 import type { OptionalGuarantee, Transport } from "./transport.ts";
+import { heavy } from "../support/heavy.ts";
+import type { TestOptions } from "../support/test_options.ts";
 
 /** A guarantee, and the function that throws if a transport breaks it. */
 export interface Check<Run> {
+  readonly options?: TestOptions;
   readonly name: string;
   /** Its name among the exceptions of transports, if it may have any. */
   readonly guarantee?: OptionalGuarantee;
@@ -20,7 +23,11 @@ export interface Check<Run> {
 
 /** The checks that start nodes of their own. */
 export const OWN_NODE_CHECKS: readonly Check<(transport: Transport) => Promise<void>>[] = [
-  { name: "a partitioned node does not serve a stale read", run: checkLinearizableReads },
+  {
+    name: "a partitioned node does not serve a stale read",
+    options: heavy,
+    run: checkLinearizableReads,
+  },
   { name: "a full store refuses writes, but serves reads and deletions", run: checkQuota },
 ];
 

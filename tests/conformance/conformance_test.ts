@@ -3,23 +3,31 @@
 import { caseOf, OWN_NODE_CHECKS, SHARED_NODE_CHECKS } from "./checks.ts";
 import { assertTransportUsed, openStage } from "./stage.ts";
 import { TRANSPORTS } from "./transports.ts";
+import { heavy } from "../support/heavy.ts";
 
 for (const transport of TRANSPORTS) {
   for (const check of OWN_NODE_CHECKS) {
-    Deno.test({ ...caseOf(check, transport), fn: () => check.run(transport) });
+    const { name, ignore } = caseOf(check, transport);
+    Deno.test(name, ignore ? { ignore } : check.options ?? {}, () => check.run(transport));
   }
 
-  Deno.test(`${transport.name}: a single node passes the conformance checks at every payload size`, async (t) => {
-    await using stage = await openStage(transport);
-    for (const check of SHARED_NODE_CHECKS) {
-      await t.step({
-        ...caseOf(check, transport),
-        async fn() {
-          stage.takeRequests();
-          await check.run(stage);
-          assertTransportUsed(stage);
-        },
-      });
-    }
-  });
+  // The quick tests keep one transport of each API.
+  const isQuick = /in process|gRPC/.test(transport.name);
+  Deno.test(
+    `${transport.name}: a single node passes the conformance checks at every payload size`,
+    isQuick ? {} : heavy,
+    async (t) => {
+      await using stage = await openStage(transport);
+      for (const check of SHARED_NODE_CHECKS) {
+        await t.step({
+          ...caseOf(check, transport),
+          async fn() {
+            stage.takeRequests();
+            await check.run(stage);
+            assertTransportUsed(stage);
+          },
+        });
+      }
+    },
+  );
 }

@@ -10,39 +10,44 @@ import {
 } from "../../server/config/memory_limits.ts";
 import { read } from "../support/harness/checkout.ts";
 import { rowsOf } from "./tables.ts";
+import { heavy } from "../support/heavy.ts";
 
 const MIB = 2 ** 20;
 const KEYS = 200;
 
-Deno.test("the default quotas and key counts in docs/sizing.md match quotaWithin and measured key sizes", async () => {
-  await using kv = await RaftKV.openKv({ directory: ":memory:", timeoutMs: 60_000 });
-  const usedBytes = async () => {
-    const { memory } = await (await kv.node.fetch(new Request(`${kv.node.url}/cluster/status`)))
-      .json();
-    return memory.usedBytes - memory.historyBytes;
-  };
-  const bytesOfEach = async (length: number, options: { expireIn?: number }) => {
-    const before = await usedBytes();
-    for (let at = 0; at < KEYS; at++) {
-      await kv.set(["items", crypto.randomUUID()], "x".repeat(length), options);
+Deno.test(
+  "the default quotas and key counts in docs/sizing.md match quotaWithin and measured key sizes",
+  heavy,
+  async () => {
+    await using kv = await RaftKV.openKv({ directory: ":memory:", timeoutMs: 60_000 });
+    const usedBytes = async () => {
+      const { memory } = await (await kv.node.fetch(new Request(`${kv.node.url}/cluster/status`)))
+        .json();
+      return memory.usedBytes - memory.historyBytes;
+    };
+    const bytesOfEach = async (length: number, options: { expireIn?: number }) => {
+      const before = await usedBytes();
+      for (let at = 0; at < KEYS; at++) {
+        await kv.set(["items", crypto.randomUUID()], "x".repeat(length), options);
+      }
+      return (await usedBytes() - before) / KEYS;
+    };
+    const sizes = [await bytesOfEach(2_500, {}), await bytesOfEach(200, { expireIn: 3_600_000 })];
+    const rows = rowsOf(read("docs/sizing.md"));
+    assertGreater(rows.length, 5);
+    for (const [memory = "", ...cells] of rows) {
+      const numbers = cells.map((cell) => parseInt(cell.replaceAll(",", "")));
+      const [quota = 0, documents = 0, sessions = 0, ...others] = numbers;
+      const counts = [documents, sessions];
+      const memoryBytes = parseFloat(memory) * (memory.includes("GiB") ? 1_024 : 1) * MIB;
+      const quotaOf = (limits: object) =>
+        quotaWithin({ memoryBytes, heapBytes: Infinity, diskBytes: Infinity, ...limits }) / MIB;
+      const quotas = [{}, { isEmbedded: true }, { diskBytes: 0 }].map(quotaOf);
+      assertEquals([quota, ...others], quotas, memory);
+      counts.forEach((count, at) => assertAlmostEquals(count * sizes[at]! / (quota * MIB), 1, 0.1));
     }
-    return (await usedBytes() - before) / KEYS;
-  };
-  const sizes = [await bytesOfEach(2_500, {}), await bytesOfEach(200, { expireIn: 3_600_000 })];
-  const rows = rowsOf(read("docs/sizing.md"));
-  assertGreater(rows.length, 5);
-  for (const [memory = "", ...cells] of rows) {
-    const numbers = cells.map((cell) => parseInt(cell.replaceAll(",", "")));
-    const [quota = 0, documents = 0, sessions = 0, ...others] = numbers;
-    const counts = [documents, sessions];
-    const memoryBytes = parseFloat(memory) * (memory.includes("GiB") ? 1_024 : 1) * MIB;
-    const quotaOf = (limits: object) =>
-      quotaWithin({ memoryBytes, heapBytes: Infinity, diskBytes: Infinity, ...limits }) / MIB;
-    const quotas = [{}, { isEmbedded: true }, { diskBytes: 0 }].map(quotaOf);
-    assertEquals([quota, ...others], quotas, memory);
-    counts.forEach((count, at) => assertAlmostEquals(count * sizes[at]! / (quota * MIB), 1, 0.1));
-  }
-});
+  },
+);
 
 Deno.test("the rules in docs/sizing.md are the ones that the benchmark checks", () => {
   const page = read("docs/sizing.md").replaceAll(/\s+/g, " ");

@@ -4,6 +4,8 @@
 import { createHash } from "node:crypto";
 import type { Tree } from "../../tools/tidy/tree.ts";
 
+const OTHER_FOLDERS = "other folders";
+
 /** The number of parts of each large folder, for about 20 files in a part. */
 const PARTS: Readonly<Record<string, number>> = {
   "tests/cli": 4,
@@ -16,6 +18,7 @@ const PARTS: Readonly<Record<string, number>> = {
   "tests/storage": 2,
   "tests/tools": 2,
   "tests/transport": 2,
+  [OTHER_FOLDERS]: 6,
 };
 
 /** A test file declares system tests if it imports their options, or has the name of one. */
@@ -33,19 +36,23 @@ export interface BatchOptions {
   readonly system: boolean;
   /** A job takes the files of up to this many parts. */
   readonly partsPerJob: number;
+  /** Whether the folders of one or two parts share the jobs of `OTHER_FOLDERS`. */
+  readonly mergesSmallFolders: boolean;
 }
 
 /** Divides test files by their folders below `tests/`, and large folders by a hash of the path. */
-export function batchesOf(tree: Tree, { system, partsPerJob }: BatchOptions): Batch[] {
+export function batchesOf(tree: Tree, options: BatchOptions): Batch[] {
   const groups = Map.groupBy(
     [...tree.keys()].sort(),
-    (path) => system && SYSTEM_TESTS.test(tree.get(path)!) ? path : jobNameOf(path, partsPerJob),
+    (path) =>
+      options.system && SYSTEM_TESTS.test(tree.get(path)!) ? path : jobNameOf(path, options),
   );
   return Array.from(groups, ([name, files]) => ({ name, files }));
 }
 
-function jobNameOf(path: string, partsPerJob: number): string {
-  const folder = path.split("/", 2).join("/");
+function jobNameOf(path: string, { partsPerJob, mergesSmallFolders }: BatchOptions): string {
+  const own = path.split("/", 2).join("/");
+  const folder = mergesSmallFolders && (PARTS[own] ?? 1) <= 2 ? OTHER_FOLDERS : own;
   const count = Math.ceil((PARTS[folder] ?? 1) / partsPerJob);
   if (count === 1) return folder;
   const hash = createHash("sha256").update(path).digest().readUInt32BE();

@@ -28,6 +28,9 @@ export interface Selection {
  */
 const TEST_FLAGS = ["-P", "--no-check"];
 
+/** Quick tests end before the top tier of V8's compiler pays off, and much of their work is garbage. */
+const QUICK_FLAGS = ["--v8-flags=--no-turbofan,--min-semi-space-size=32,--max-semi-space-size=32"];
+
 const LOADER = new URL("./load_tests.ts", import.meta.url).href;
 
 /** The checks of `test:system`: each of them checks most types once more. */
@@ -48,10 +51,12 @@ export function testJobs(tree: Tree, { test, ok, system }: Selection): Job[] {
   const filter = test || ok ? [] : ["--filter", SYSTEM_TAG];
   const isQuick = !ok && !system;
   // The fewer tests of a file run, the larger is the share of loading.
-  const partsPerJob = ok ? 1 : test ? 2 : 4;
-  return batchesOf(selected, { system, partsPerJob }).map(({ name, files }) => ({
+  const partsPerJob = ok ? 1 : test ? 3 : 4;
+  return batchesOf(selected, { system, partsPerJob, mergesSmallFolders: isQuick }).map((
+    { name, files },
+  ) => ({
     name,
-    args: ["test", ...TEST_FLAGS, ...filter, LOADER],
+    args: ["test", ...TEST_FLAGS, ...isQuick ? QUICK_FLAGS : [], ...filter, LOADER],
     hasShortTests: !system,
     env: {
       TEST_FILES: files.join(","),

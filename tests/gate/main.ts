@@ -23,11 +23,14 @@ if (!Deno.args.every((arg) => WORDS.includes(arg))) {
 
 const has = (word: string) => Deno.args.includes(word);
 const selection = { test: has("test"), ok: has("ok"), system: has("test:system") };
-const runner = new Runner({ requiresInstalled: has("--require-installed") });
+const isQuick = !selection.ok && !selection.system;
+const runner = new Runner({
+  requiresInstalled: has("--require-installed"),
+  // A job of quick tests waits for more than half of its time.
+  ...isQuick && { spareSlots: 4 },
+});
 
-if (!selection.ok && !selection.system) {
-  console.log("Leaving the static checks and the heavy tests to deno task ok");
-}
+if (isQuick) console.log("Leaving the static checks and the heavy tests to deno task ok");
 const jobs = [
   ...checksForThisRun(),
   ...testJobs(filesForThisDeno(), selection),

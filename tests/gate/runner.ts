@@ -25,6 +25,8 @@ const NOT_INSTALLED = / is not installed$|^the Git history /;
 export interface RunnerOptions {
   /** Whether a test fails if it is skipped for a missing program or a missing commit. */
   readonly requiresInstalled: boolean;
+  /** The jobs that run beyond one for each core, since even busy tests wait at times; 2 by default. */
+  readonly spareSlots?: number;
   /** Prints a line; `console.log` by default. */
   readonly print?: (line: string) => void;
   /** Starts the timer that ends a hung job; that of the system by default. */
@@ -34,6 +36,7 @@ export interface RunnerOptions {
 /** Runs jobs, and adds up their results. */
 export class Runner {
   readonly #requiresInstalled: boolean;
+  readonly #spareSlots: number;
   readonly #print: (line: string) => void;
   readonly #after: Timers["after"];
   readonly #counts: Count[] = [];
@@ -41,9 +44,11 @@ export class Runner {
   readonly #timings: Timing[] = [];
 
   constructor(
-    { requiresInstalled, print = console.log, after = systemTimers.after }: RunnerOptions,
+    { requiresInstalled, spareSlots = 2, print = console.log, after = systemTimers.after }:
+      RunnerOptions,
   ) {
     this.#requiresInstalled = requiresInstalled;
+    this.#spareSlots = spareSlots;
     this.#print = print;
     this.#after = after;
   }
@@ -86,8 +91,8 @@ export class Runner {
     jobs: readonly Job[],
     { times, onEnd }: { times: JobTimes; onEnd?: (job: Job, seconds: number) => void },
   ): Promise<void> {
-    // Even busy tests wait for other processes at times, so two more jobs fill the cores.
-    const wanted = Number(Deno.env.get("DENO_JOBS")) || navigator.hardwareConcurrency + 2;
+    const wanted = Number(Deno.env.get("DENO_JOBS")) ||
+      navigator.hardwareConcurrency + this.#spareSlots;
     const slots = Math.max(wanted, 1);
     if (jobs.length > 1) this.#print(`Running ${jobs.length} jobs, about ${slots} at a time`);
     let done = 0;

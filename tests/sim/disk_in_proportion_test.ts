@@ -106,12 +106,16 @@ Deno.test(
   },
 );
 
-Deno.test("a disk filled with live data accepts deletes, and then new writes within seconds", async () => {
-  const { commit, maybeCommit, most } = await alone({ capacityBytes: 100_000 });
-  let count = 0;
-  while (await maybeCommit([put(`k${count}`, VALUE)], 20_000)) count++;
-  assert(count > 50, `${count} keys fill it`);
-  for (let n = 0; n < count; n++) await commit(del(`k${n}`));
-  for (let n = 0; n < 500; n++) await commit(put(`k${n % KEYS}`, VALUE));
-  assert(most.waitMs < 10_000, `one write took ${most.waitMs} ms`);
-});
+Deno.test(
+  "a disk filled with live data accepts deletes, and then new writes within seconds",
+  heavy,
+  async () => {
+    const { commit, maybeCommit, most } = await alone({ capacityBytes: 100_000 });
+    let count = 0;
+    while (await maybeCommit([put(`k${count}`, VALUE)], 20_000)) count++;
+    assert(count > 50, `${count} keys fill it`);
+    for (let n = 0; n < count; n++) await commit(del(`k${n}`));
+    for (let n = 0; n < 500; n++) await commit(put(`k${n % KEYS}`, VALUE));
+    assert(most.waitMs < 10_000, `one write took ${most.waitMs} ms`);
+  },
+);

@@ -121,15 +121,19 @@ Deno.test(
   },
 );
 
-Deno.test("the simulator detects a store whose reads are one revision stale (I24)", async () => {
-  class Behind extends KvStateMachine {
-    override range(request: Parameters<KvStateMachine["range"]>[0]) {
-      const revision = Math.max(this.compactRevision, (request.revision ?? this.revision) - 1);
-      return super.range({ ...request, revision });
+Deno.test(
+  "the simulator detects a store whose reads are one revision stale (I24)",
+  heavy,
+  async () => {
+    class Behind extends KvStateMachine {
+      override range(request: Parameters<KvStateMachine["range"]>[0]) {
+        const revision = Math.max(this.compactRevision, (request.revision ?? this.revision) - 1);
+        return super.range({ ...request, revision });
+      }
     }
-  }
-  await findsOut("I24 reads see what was acknowledged", () => new Behind());
-});
+    await findsOut("I24 reads see what was acknowledged", () => new Behind());
+  },
+);
 
 Deno.test("the simulator detects a snapshot that fails to load or restores a different state (I13)", async () => {
   class Truncating extends KvStateMachine {

@@ -51,16 +51,20 @@ Deno.test(
   },
 );
 
-Deno.test("the state recovered after kill -9 survives a power cut right afterwards", async () => {
-  for (let operation = 0; operation < OPERATIONS; operation++) {
-    const cut = await runUntil(operation);
-    cut.vfs.kill();
-    const first = await reopen(cut.vfs);
-    check(cut, first, `operation ${operation}`);
-    cut.vfs.crash();
-    assertEquals(await reopen(cut.vfs), first, `operation ${operation}`);
-  }
-});
+Deno.test(
+  "the state recovered after kill -9 survives a power cut right afterwards",
+  heavy,
+  async () => {
+    for (let operation = 0; operation < OPERATIONS; operation++) {
+      const cut = await runUntil(operation);
+      cut.vfs.kill();
+      const first = await reopen(cut.vfs);
+      check(cut, first, `operation ${operation}`);
+      cut.vfs.crash();
+      assertEquals(await reopen(cut.vfs), first, `operation ${operation}`);
+    }
+  },
+);
 
 Deno.test("a store recovered after a power cut durably appends the next batch", heavy, async () => {
   for (let operation = 0; operation < OPERATIONS; operation++) {

@@ -8,6 +8,7 @@ import { MemoryVfs } from "@raftkv/storage/memory";
 import { SAVING_SNAPSHOT_NAME } from "../../storage/snapshot/snapshot_header.ts";
 import { batchOf, entryOf, snapshotPointOf } from "../support/storage/fixtures.ts";
 import { UNFINISHED_SEGMENT_NAME } from "../../storage/wal/segment.ts";
+import { heavy } from "../support/heavy.ts";
 
 const MIB = 2 ** 20;
 const SLICES_PER_MIB = 4;
@@ -141,15 +142,19 @@ Deno.test("the syncs of a snapshot that lags behind stay small while some wait l
   assertLessOrEqual(Math.max(...syncsMib), 0.75);
 });
 
-Deno.test("on a disk whose syncs take 100 ms whatever their size, they grow to 8 MiB", async () => {
-  assertEquals(await syncsBehindLog(() => 100), [0.5, 2.5, 2.5, 2.5, 2.5, 8, 8, 8]);
-});
+Deno.test(
+  "on a disk whose syncs take 100 ms whatever their size, they grow to 8 MiB",
+  heavy,
+  async () => {
+    assertEquals(await syncsBehindLog(() => 100), [0.5, 2.5, 2.5, 2.5, 2.5, 8, 8, 8]);
+  },
+);
 
 Deno.test("the syncs of a snapshot that lags behind also grow if even the smallest takes a second", async () => {
   assertGreater(Math.max(...await syncsBehindLog(() => 1_000)), 2);
 });
 
-Deno.test("the syncs of an urgent snapshot stay within 500 ms too", async () => {
+Deno.test("the syncs of an urgent snapshot stay within 500 ms too", heavy, async () => {
   const syncsMib = await syncsBehindLog((sizeMib) => 2 + 250 * sizeMib, { isUrgent: true });
   assertEquals(Math.max(...syncsMib), 1.75);
 });

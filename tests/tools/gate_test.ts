@@ -10,6 +10,7 @@ import { run } from "../../tools/run.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { SUBTASKS } from "../../tools/task/subtasks.ts";
 import { needs } from "../support/needs.ts";
+import { heavy } from "../support/heavy.ts";
 import project from "../../deno.json" with { type: "json" };
 
 Deno.test("countOf counts a job without a test summary as one pass or one failure", () => {
@@ -132,23 +133,27 @@ async function summary(
   return last.split("\n\n").at(-1)!.split("\n");
 }
 
-Deno.test("each test tier runs its own tests and reports the skipped ones with a reason", async () => {
-  const systemTests = [
-    "1 skipped: needs more than Deno, run by deno task test:system",
-    "1 skipped: slow, run by deno task test:system",
-  ];
-  assertEquals(await summary(TEST), [
-    "1 skipped: heavy, run by deno task ok",
-    ...systemTests,
-    "1 passed, 1 failed",
-  ]);
-  assertEquals(await summary(OK), [...systemTests, "2 passed, 1 failed"]);
-  assertEquals((await summary({ ...SYSTEM, test: true })).at(-1), "3 passed, 1 failed");
-  assertEquals(await summary(SYSTEM), [
-    "2 skipped: no-such-program is not installed",
-    "1 passed, 0 failed",
-  ]);
-});
+Deno.test(
+  "each test tier runs its own tests and reports the skipped ones with a reason",
+  heavy,
+  async () => {
+    const systemTests = [
+      "1 skipped: needs more than Deno, run by deno task test:system",
+      "1 skipped: slow, run by deno task test:system",
+    ];
+    assertEquals(await summary(TEST), [
+      "1 skipped: heavy, run by deno task ok",
+      ...systemTests,
+      "1 passed, 1 failed",
+    ]);
+    assertEquals(await summary(OK), [...systemTests, "2 passed, 1 failed"]);
+    assertEquals((await summary({ ...SYSTEM, test: true })).at(-1), "3 passed, 1 failed");
+    assertEquals(await summary(SYSTEM), [
+      "2 skipped: no-such-program is not installed",
+      "1 passed, 0 failed",
+    ]);
+  },
+);
 
 Deno.test("with requiresInstalled, a test whose external program is missing fails instead of being skipped", async () => {
   assertEquals(await summary(SYSTEM, true), ["1 passed, 2 failed"]);
@@ -162,11 +167,15 @@ async function denoByHand(...args: string[]): Promise<string> {
   return new TextDecoder().decode(stdout);
 }
 
-Deno.test("deno test -P skips the system tests, and the task test:only runs them", async () => {
-  const file = "tests/tools/sample_tests.ts";
-  assertEquals(countOf(await denoByHand("test", "-P", "--no-check", file), false).passed, 2);
-  assertEquals(countOf(await denoByHand("task", "test:only", file), false).passed, 3);
-});
+Deno.test(
+  "deno test -P skips the system tests, and the task test:only runs them",
+  heavy,
+  async () => {
+    const file = "tests/tools/sample_tests.ts";
+    assertEquals(countOf(await denoByHand("test", "-P", "--no-check", file), false).passed, 2);
+    assertEquals(countOf(await denoByHand("task", "test:only", file), false).passed, 3);
+  },
+);
 
 /** Returns the source of a test file that imports the options of tests. */
 function withOptions(...lines: readonly string[]): string {
@@ -189,48 +198,60 @@ Deno.test("a heavy or system test that fails is reported at its own file and lin
   assertMatch(output, /^\[system\] fails => .*own_test\.js:3:/m);
 });
 
-Deno.test("deno test and the task test:only print the place and reason of a skipped test", async () => {
-  const file = "tests/tools/sample_tests.ts";
-  assertStringIncludes(
-    await denoByHand("test", "-P", "--no-check", file),
-    `Skipping ${file}:11: slow, run by deno task test:system\n`,
-  );
-  assertStringIncludes(
-    await denoByHand("task", "test:only", file),
-    `Skipping ${file}:10: no-such-program is not installed\n`,
-  );
-});
-
-Deno.test("a job fails if a system test lacks the prefix by which its task selects it", async () => {
-  using files = new TemporaryDirectory();
-  const summaryWith = (name: string) => {
-    const file = files.write("own_test.js", withOptions(`Deno.test("${name}", slow, () => {});`));
-    return summary(TEST, false, pathToFileURL(file).href);
-  };
-  assertEquals((await summaryWith("[system] a")).at(-1), "0 passed, 0 failed");
-  assertEquals((await summaryWith("a")).at(-1), "0 passed, 1 failed");
-});
-
-Deno.test("deno test -P enables Deno KV, and runs tests/before_release and tests/runtime only when they are named", async () => {
-  using copy = new TemporaryDirectory();
-  copy.write("deno.json", JSON.stringify({ test: project.test, unstable: project.unstable }));
-  for (const folder of ["core", "before_release", "runtime"]) {
-    Deno.mkdirSync(`${copy.path}/tests/${folder}`, { recursive: true });
-    copy.write(
-      `tests/${folder}/a_test.js`,
-      `Deno.test("${folder}", () => void new Deno.KvU64(1n));`,
+Deno.test(
+  "deno test and the task test:only print the place and reason of a skipped test",
+  heavy,
+  async () => {
+    const file = "tests/tools/sample_tests.ts";
+    assertStringIncludes(
+      await denoByHand("test", "-P", "--no-check", file),
+      `Skipping ${file}:11: slow, run by deno task test:system\n`,
     );
-  }
-  const passed = async (...paths: string[]) => {
-    const { stdout } = await run(Deno.execPath(), ["test", "-P", ...paths], { cwd: copy.path });
-    return Array.from(stdout.matchAll(/^(\w+) \.\.\. ok/gm), ([, name]) => name);
-  };
-  assertEquals(await passed(), ["core"]);
-  assertEquals(await passed("tests/before_release", "tests/runtime"), [
-    "before_release",
-    "runtime",
-  ]);
-});
+    assertStringIncludes(
+      await denoByHand("task", "test:only", file),
+      `Skipping ${file}:10: no-such-program is not installed\n`,
+    );
+  },
+);
+
+Deno.test(
+  "a job fails if a system test lacks the prefix by which its task selects it",
+  heavy,
+  async () => {
+    using files = new TemporaryDirectory();
+    const summaryWith = (name: string) => {
+      const file = files.write("own_test.js", withOptions(`Deno.test("${name}", slow, () => {});`));
+      return summary(TEST, false, pathToFileURL(file).href);
+    };
+    assertEquals((await summaryWith("[system] a")).at(-1), "0 passed, 0 failed");
+    assertEquals((await summaryWith("a")).at(-1), "0 passed, 1 failed");
+  },
+);
+
+Deno.test(
+  "deno test -P enables Deno KV, and runs tests/before_release and tests/runtime only when they are named",
+  heavy,
+  async () => {
+    using copy = new TemporaryDirectory();
+    copy.write("deno.json", JSON.stringify({ test: project.test, unstable: project.unstable }));
+    for (const folder of ["core", "before_release", "runtime"]) {
+      Deno.mkdirSync(`${copy.path}/tests/${folder}`, { recursive: true });
+      copy.write(
+        `tests/${folder}/a_test.js`,
+        `Deno.test("${folder}", () => void new Deno.KvU64(1n));`,
+      );
+    }
+    const passed = async (...paths: string[]) => {
+      const { stdout } = await run(Deno.execPath(), ["test", "-P", ...paths], { cwd: copy.path });
+      return Array.from(stdout.matchAll(/^(\w+) \.\.\. ok/gm), ([, name]) => name);
+    };
+    assertEquals(await passed(), ["core"]);
+    assertEquals(await passed("tests/before_release", "tests/runtime"), [
+      "before_release",
+      "runtime",
+    ]);
+  },
+);
 
 Deno.test("a warning of the linter fails its check", async () => {
   using files = new TemporaryDirectory();

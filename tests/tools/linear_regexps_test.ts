@@ -6,6 +6,7 @@ import { walkSync } from "@std/fs/walk";
 import { MEMBERS, ROOT } from "../../tools/lint/source_file.ts";
 import { requireLargePackage } from "../support/harness/large_package.ts";
 import { slow } from "../support/needs.ts";
+import { heavy } from "../support/heavy.ts";
 
 // The build for browsers starts no programs.
 const { checkSync } = requireLargePackage("recheck@4.6.2", "lib/browser.js");
@@ -75,15 +76,19 @@ Deno.test("[system] every regular expression in production code runs in linear t
   assert(verdicts.size > 100, `only ${verdicts.size} expressions were found`);
 });
 
-Deno.test("the regexp check flags exponential and quadratic patterns, and RegExp built at run time", () => {
-  const slow = [
-    [/[\t ]*(?:(W\/)?("[!#-~\x80-\uffff]*"))?[\t ]*(?:,|$)/y, "2nd degree polynomial"],
-    [/\/+$/, "2nd degree polynomial"],
-    [/^(?:a|\w)+$/, "exponential"],
-  ];
-  for (const [literal, verdict] of slow) {
-    assertEquals(faultsIn("a.ts", `use(${literal});`), [`a.ts: ${literal} is ${verdict}`]);
-  }
-  assertEquals(faultsIn("a.ts", "let a: RegExp = new RegExp(b) ?? RegExp(c);").length, 2);
-  assertEquals(faultsIn("a.ts", "new RegExp(a); new RegExp(b).test(c);").length, 1);
-});
+Deno.test(
+  "the regexp check flags exponential and quadratic patterns, and RegExp built at run time",
+  heavy,
+  () => {
+    const slow = [
+      [/[\t ]*(?:(W\/)?("[!#-~\x80-\uffff]*"))?[\t ]*(?:,|$)/y, "2nd degree polynomial"],
+      [/\/+$/, "2nd degree polynomial"],
+      [/^(?:a|\w)+$/, "exponential"],
+    ];
+    for (const [literal, verdict] of slow) {
+      assertEquals(faultsIn("a.ts", `use(${literal});`), [`a.ts: ${literal} is ${verdict}`]);
+    }
+    assertEquals(faultsIn("a.ts", "let a: RegExp = new RegExp(b) ?? RegExp(c);").length, 2);
+    assertEquals(faultsIn("a.ts", "new RegExp(a); new RegExp(b).test(c);").length, 1);
+  },
+);

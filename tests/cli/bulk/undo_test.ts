@@ -65,23 +65,27 @@ Deno.test(
     }, SMALL),
 );
 
-Deno.test("del --prefix above the history limit prompts on a terminal, and deletes without an undo in a script", () =>
-  withNode(async (node) => {
-    const { kv, command } = node;
-    await fill(kv, ABOVE);
-    assertStringIncludes((await command("del --prefix a/ --dry-run")).stderr, LOST);
-    const refused = await command("del --prefix a/", { isTerminal: true, stdin: "y\n" });
-    assertStringIncludes(refused.stderr, `This deletes ${ABOVE} keys: a/…\n`);
-    assertMatch(
-      refused.stderr,
-      /cannot keep[^]*raftkv snapshot save[^]*Type yes[^]*whole word yes/,
-    );
-    assertEquals([refused.code, await kv.count({ prefix: "a/" })], [1, ABOVE]);
-    const deleted = await command("del --prefix a/");
-    assertStringIncludes(deleted.stderr, LOST);
-    assertEquals([deleted.code, undoIn(deleted)], [0, undefined]);
-    assertEquals(await compacted(node), Number(/revision (\d+)/.exec(deleted.stdout)![1]));
-  }, SMALL));
+Deno.test(
+  "del --prefix above the history limit prompts on a terminal, and deletes without an undo in a script",
+  heavy,
+  () =>
+    withNode(async (node) => {
+      const { kv, command } = node;
+      await fill(kv, ABOVE);
+      assertStringIncludes((await command("del --prefix a/ --dry-run")).stderr, LOST);
+      const refused = await command("del --prefix a/", { isTerminal: true, stdin: "y\n" });
+      assertStringIncludes(refused.stderr, `This deletes ${ABOVE} keys: a/…\n`);
+      assertMatch(
+        refused.stderr,
+        /cannot keep[^]*raftkv snapshot save[^]*Type yes[^]*whole word yes/,
+      );
+      assertEquals([refused.code, await kv.count({ prefix: "a/" })], [1, ABOVE]);
+      const deleted = await command("del --prefix a/");
+      assertStringIncludes(deleted.stderr, LOST);
+      assertEquals([deleted.code, undoIn(deleted)], [0, undefined]);
+      assertEquals(await compacted(node), Number(/revision (\d+)/.exec(deleted.stdout)![1]));
+    }, SMALL),
+);
 
 Deno.test("a del --prefix too large to undo proceeds with --yes, with --json, or after typing yes", () =>
   withNode(async ({ kv, command }) => {

@@ -170,31 +170,35 @@ function* diceOf(seed: number): Generator<number> {
   for (let state = seed;;) yield state = state * 48_271 % 2_147_483_647;
 }
 
-Deno.test("the table of leases agrees with a plain model, and its views never change", async () => {
-  const step = fc.tuple(
-    fc.constantFrom("add", "add", "renew", "attach", "detach", "revoke", "expire", "view"),
-    fc.constantFrom(1, 30, 200, 700),
-  );
-  const steps = fc.array(step, { minLength: 16, maxLength: 16 });
-  await fc.assert(
-    fc.property(fc.integer({ min: 1, max: 2 ** 30 }), steps, (seed, steps) => {
-      const pair = new Pair(diceOf(seed));
-      const views: [LeaseReader, Map<number, Lease>][] = [];
-      pair.add(500);
-      for (const [action, count] of steps) {
-        if (action === "view") views.push([pair.table.view(), new Map(pair.leases)]);
-        else pair[action](count);
+Deno.test(
+  "the table of leases agrees with a plain model, and its views never change",
+  heavy,
+  async () => {
+    const step = fc.tuple(
+      fc.constantFrom("add", "add", "renew", "attach", "detach", "revoke", "expire", "view"),
+      fc.constantFrom(1, 30, 200, 700),
+    );
+    const steps = fc.array(step, { minLength: 16, maxLength: 16 });
+    await fc.assert(
+      fc.property(fc.integer({ min: 1, max: 2 ** 30 }), steps, (seed, steps) => {
+        const pair = new Pair(diceOf(seed));
+        const views: [LeaseReader, Map<number, Lease>][] = [];
+        pair.add(500);
+        for (const [action, count] of steps) {
+          if (action === "view") views.push([pair.table.view(), new Map(pair.leases)]);
+          else pair[action](count);
+          pair.check();
+        }
+        views.push([pair.table.view(), new Map(pair.leases)]);
+        pair.renew(100);
+        pair.revoke(Infinity);
         pair.check();
-      }
-      views.push([pair.table.view(), new Map(pair.leases)]);
-      pair.renew(100);
-      pair.revoke(Infinity);
-      pair.check();
-      for (const [view, model] of views) assertSameLeases(view, model);
-    }),
-    { numRuns: 15 },
-  );
-});
+        for (const [view, model] of views) assertSameLeases(view, model);
+      }),
+      { numRuns: 15 },
+    );
+  },
+);
 
 Deno.test(
   "a lease and its key take about 100 bytes besides the key, mostly off the heap, as heapBytes estimates",

@@ -74,15 +74,19 @@ Deno.test(
 );
 
 // [H-1]
-Deno.test("with 30% message loss, the diverged replicas still stop and no other replica does", () => {
-  for (let seed = 1; seed <= 10; seed++) {
-    const cluster = clusterWith({ size: 5, bad: [1, 3], dropRate: 0.3, seed });
-    say(cluster, "trigger");
-    cluster.runUntil("both stop", () => cluster.halted.length === 2);
-    cluster.runFor(5_000);
-    assertEquals(haltedIn(cluster), ["n2", "n4"]);
-  }
-});
+Deno.test(
+  "with 30% message loss, the diverged replicas still stop and no other replica does",
+  heavy,
+  () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const cluster = clusterWith({ size: 5, bad: [1, 3], dropRate: 0.3, seed });
+      say(cluster, "trigger");
+      cluster.runUntil("both stop", () => cluster.halted.length === 2);
+      cluster.runFor(5_000);
+      assertEquals(haltedIn(cluster), ["n2", "n4"]);
+    }
+  },
+);
 
 // [H-1]
 Deno.test("without a majority for any hash, all replicas stop", () => {

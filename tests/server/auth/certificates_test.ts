@@ -44,61 +44,69 @@ Deno.test(
   },
 );
 
-Deno.test("a bound common name authenticates only with an unexpired certificate signed by the node's CA", async () => {
-  await using site = new InProcessCluster();
-  await using other = new InProcessCluster();
-  const node = await site.start({ ...site.tls, ...site.closed });
-  const ca = site.read("ca.crt");
-  const root = site.connect(node, { tls: { ca }, token: site.root });
-  const [commonName, days] = ["system:Zoë 100%", 1];
-  await root.auth.bindCertificate("zoe", { roles: ["root"], commonName });
-  const signed = (by: InProcessCluster, more = {}) => ({
-    tls: { ca, ...issue(by.read("ca.key"), { name: commonName, hosts: [], days, ...more }) },
-  });
-  const cases = [
-    [signed(site), "ok"],
-    [signed(other), "unauthenticated"],
-    [signed(site, { days: -0.5 }), "unauthenticated"],
-    [signed(site, { name: "system:Zoe 100%" }), "unauthenticated"],
-    [{ tls: { ca }, token: certificateCredential(commonName)! }, "unauthenticated"],
-  ] as const;
-  for (const [options, outcome] of cases) {
-    const kv = site.connect(node, { ...options, webSocket: false });
-    assertEquals(await outcomeOf(kv.get("a")), outcome);
-  }
-  assertEquals(commonNameOf(certificateCredential(commonName)!), commonName);
-  const bind = (commonName: string) =>
-    outcomeOf(root.auth.bindCertificate("second", { roles: [], commonName }));
-  assertEquals(
-    [await bind(commonName), await bind(""), await bind("é".repeat(43))],
-    ["token_exists", "invalid_argument", "invalid_argument"],
-  );
-});
+Deno.test(
+  "a bound common name authenticates only with an unexpired certificate signed by the node's CA",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    await using other = new InProcessCluster();
+    const node = await site.start({ ...site.tls, ...site.closed });
+    const ca = site.read("ca.crt");
+    const root = site.connect(node, { tls: { ca }, token: site.root });
+    const [commonName, days] = ["system:Zoë 100%", 1];
+    await root.auth.bindCertificate("zoe", { roles: ["root"], commonName });
+    const signed = (by: InProcessCluster, more = {}) => ({
+      tls: { ca, ...issue(by.read("ca.key"), { name: commonName, hosts: [], days, ...more }) },
+    });
+    const cases = [
+      [signed(site), "ok"],
+      [signed(other), "unauthenticated"],
+      [signed(site, { days: -0.5 }), "unauthenticated"],
+      [signed(site, { name: "system:Zoe 100%" }), "unauthenticated"],
+      [{ tls: { ca }, token: certificateCredential(commonName)! }, "unauthenticated"],
+    ] as const;
+    for (const [options, outcome] of cases) {
+      const kv = site.connect(node, { ...options, webSocket: false });
+      assertEquals(await outcomeOf(kv.get("a")), outcome);
+    }
+    assertEquals(commonNameOf(certificateCredential(commonName)!), commonName);
+    const bind = (commonName: string) =>
+      outcomeOf(root.auth.bindCertificate("second", { roles: [], commonName }));
+    assertEquals(
+      [await bind(commonName), await bind(""), await bind("é".repeat(43))],
+      ["token_exists", "invalid_argument", "invalid_argument"],
+    );
+  },
+);
 
-Deno.test("raftkv token bind grants roles to a client certificate, and a restored backup keeps the binding", async () => {
-  await using site = new InProcessCluster();
-  const env: Record<string, string> = {
-    RAFTKV_ENDPOINTS: (await site.start({ ...site.tls, ...site.closed })).url,
-    RAFTKV_CACERT: site.path("ca.crt"),
-    RAFTKV_CLIENT_CERT: site.path("client.crt"),
-    RAFTKV_CLIENT_KEY: site.path("client.key"),
-  };
-  const run = async (line: string, more = {}) => {
-    const { stdout, stderr } = await raftkv(line.split(" "), { env: { ...env, ...more } });
-    return stdout + stderr;
-  };
-  assertMatch(await run("get a"), /needs a bearer token, or roles for the certificate "client"/);
-  await run("token bind client --role root", { RAFTKV_TOKEN: site.root });
-  await run(`snapshot save ${site.path("backup")}`);
-  const data = site.path("restored");
-  await run(
-    `snapshot restore ${
-      site.path("backup")
-    } --data ${data} --id n1 --cluster n1=https://localhost:1`,
-  );
-  env.RAFTKV_ENDPOINTS = (await site.start({ ...site.tls, data })).url;
-  assertMatch(await run("token list"), /EXPIRES +CERTIFICATE\nclient +root +never +client\n/);
-});
+Deno.test(
+  "raftkv token bind grants roles to a client certificate, and a restored backup keeps the binding",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const env: Record<string, string> = {
+      RAFTKV_ENDPOINTS: (await site.start({ ...site.tls, ...site.closed })).url,
+      RAFTKV_CACERT: site.path("ca.crt"),
+      RAFTKV_CLIENT_CERT: site.path("client.crt"),
+      RAFTKV_CLIENT_KEY: site.path("client.key"),
+    };
+    const run = async (line: string, more = {}) => {
+      const { stdout, stderr } = await raftkv(line.split(" "), { env: { ...env, ...more } });
+      return stdout + stderr;
+    };
+    assertMatch(await run("get a"), /needs a bearer token, or roles for the certificate "client"/);
+    await run("token bind client --role root", { RAFTKV_TOKEN: site.root });
+    await run(`snapshot save ${site.path("backup")}`);
+    const data = site.path("restored");
+    await run(
+      `snapshot restore ${
+        site.path("backup")
+      } --data ${data} --id n1 --cluster n1=https://localhost:1`,
+    );
+    env.RAFTKV_ENDPOINTS = (await site.start({ ...site.tls, data })).url;
+    assertMatch(await run("token list"), /EXPIRES +CERTIFICATE\nclient +root +never +client\n/);
+  },
+);
 
 Deno.test("etcd's Authenticate accepts a token's name as the user and its secret as the password", async () => {
   await using site = new InProcessCluster();

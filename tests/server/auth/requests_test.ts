@@ -54,19 +54,23 @@ Deno.test(
   },
 );
 
-Deno.test("responses to a caller without permission do not reveal whether a key exists", async () => {
-  await using site = new InProcessCluster();
-  const { node, root, token } = await site.withTenant();
-  // One at a time: in a burst, the last ones can time out in the queue.
-  const answersTo = (each?: string) =>
-    Array.fromAsync(ROUTES, (route) => ask(node.url, route, each));
-  const answers = async () => [await answersTo(), await answersTo(token)];
-  const without = await answers();
-  await root.put("secret", 1);
-  assertEquals(await answers(), without);
-  assertMatch(await ask(node.url, ROUTES[0]!, token), /may not read the key \\"secret\\"/);
-  assertEquals((await root.get("secret"))?.version, 1);
-});
+Deno.test(
+  "responses to a caller without permission do not reveal whether a key exists",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { node, root, token } = await site.withTenant();
+    // One at a time: in a burst, the last ones can time out in the queue.
+    const answersTo = (each?: string) =>
+      Array.fromAsync(ROUTES, (route) => ask(node.url, route, each));
+    const answers = async () => [await answersTo(), await answersTo(token)];
+    const without = await answers();
+    await root.put("secret", 1);
+    assertEquals(await answers(), without);
+    assertMatch(await ask(node.url, ROUTES[0]!, token), /may not read the key \\"secret\\"/);
+    assertEquals((await root.get("secret"))?.version, 1);
+  },
+);
 
 for (const [way, options] of [["WebSockets", {}], ["HTTP", { webSocket: false }]] as const) {
   Deno.test(`a client over ${way} can do what its role allows and gets permission_denied for the rest`, async () => {

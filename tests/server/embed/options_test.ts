@@ -104,44 +104,50 @@ Deno.test("node settings and typed OpenOptions fields correspond one to one", ()
   assertEquals(Object.keys(SAMPLES).toSorted(), NODE_SETTINGS.map(optionNameOfSetting).toSorted());
 });
 
-Deno.test("each option gives the same config as its flag, whether passed directly or in settings in kebab or camel case", () => {
-  using directory = new TemporaryDirectory();
-  const secretFile = directory.write("secret", BACKUP_KEY);
-  const base = {
-    data: "/srv/base",
-    "backup-url": "s3://bucket/base",
-    "backup-key-file": secretFile,
-    "backup-access-key-id-file": secretFile,
-    "backup-secret-access-key-file": secretFile,
-    "backup-dir": "/srv/backups",
-    "tls-cert": "n1.crt",
-    "tls-key": "n1.key",
-    "tls-ca": "ca.crt",
-  };
-  // The next tests give those that are no flags, and the file of the cluster secret.
-  const flagged = NODE_SETTINGS.filter(({ name, isSecret }) => !isSecret && name !== "secret-file");
-  for (const setting of flagged) {
-    const { name } = setting;
-    const option = optionNameOfSetting(setting) as SettingOption;
-    const [value, text] = /^backup-.*-file$/.test(name)
-      ? [directory.write(name, BACKUP_KEY), `${directory.path}/${name}`]
-      : SAMPLES[option];
-    const needed = name === "replaces" ? { ...base, join: "https://a.test" } : base;
-    const expected = loadNodeConfig({ flags: { ...needed, [name]: text }, env: {}, file: null });
-    const others = Object.fromEntries(Object.entries(needed).filter(([each]) => each !== name));
-    const field = name.replace(/-([a-z])/g, (_, letter) => letter.toUpperCase());
-    for (
-      const options of [
-        { [option]: value, settings: others },
-        { settings: { ...others, [name]: text } },
-        { settings: { ...others, [field]: text } },
-        { [option]: value, settings: { ...others, [name]: text } },
-      ]
-    ) {
-      assertEquals(valuesOf(nodeSetupFromOptions(options).config), valuesOf(expected), name);
+Deno.test(
+  "each option gives the same config as its flag, whether passed directly or in settings in kebab or camel case",
+  heavy,
+  () => {
+    using directory = new TemporaryDirectory();
+    const secretFile = directory.write("secret", BACKUP_KEY);
+    const base = {
+      data: "/srv/base",
+      "backup-url": "s3://bucket/base",
+      "backup-key-file": secretFile,
+      "backup-access-key-id-file": secretFile,
+      "backup-secret-access-key-file": secretFile,
+      "backup-dir": "/srv/backups",
+      "tls-cert": "n1.crt",
+      "tls-key": "n1.key",
+      "tls-ca": "ca.crt",
+    };
+    // The next tests give those that are no flags, and the file of the cluster secret.
+    const flagged = NODE_SETTINGS.filter(({ name, isSecret }) =>
+      !isSecret && name !== "secret-file"
+    );
+    for (const setting of flagged) {
+      const { name } = setting;
+      const option = optionNameOfSetting(setting) as SettingOption;
+      const [value, text] = /^backup-.*-file$/.test(name)
+        ? [directory.write(name, BACKUP_KEY), `${directory.path}/${name}`]
+        : SAMPLES[option];
+      const needed = name === "replaces" ? { ...base, join: "https://a.test" } : base;
+      const expected = loadNodeConfig({ flags: { ...needed, [name]: text }, env: {}, file: null });
+      const others = Object.fromEntries(Object.entries(needed).filter(([each]) => each !== name));
+      const field = name.replace(/-([a-z])/g, (_, letter) => letter.toUpperCase());
+      for (
+        const options of [
+          { [option]: value, settings: others },
+          { settings: { ...others, [name]: text } },
+          { settings: { ...others, [field]: text } },
+          { [option]: value, settings: { ...others, [name]: text } },
+        ]
+      ) {
+        assertEquals(valuesOf(nodeSetupFromOptions(options).config), valuesOf(expected), name);
+      }
     }
-  }
-});
+  },
+);
 
 Deno.test("the secrets of a bucket can be given as options", () => {
   const { config } = nodeSetupFromOptions({

@@ -4,6 +4,7 @@ import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
 import { ConfigError, DirectoryInUseError } from "@raftkv/server";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { heavy } from "../../support/heavy.ts";
 
 Deno.test("RaftKV.open keeps written data when the same directory is reopened", async () => {
   const directory = await Deno.makeTempDir();
@@ -52,31 +53,37 @@ Deno.test("a client with endpoints of two just-opened stores fails with differen
   }
 });
 
-Deno.test("three embedded nodes in one process form a cluster that survives closing the leader", async () => {
-  const directory = await Deno.makeTempDir();
-  using ports = new Ports();
-  const addresses = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
-  const members = Object.fromEntries(addresses.map((each, at) => [`n${at + 1}`, `http://${each}`]));
-  const open = (at: number) =>
-    RaftKV.open({
-      id: `n${at + 1}`,
-      directory: `${directory}/n${at + 1}`,
-      listen: addresses[at]!,
-      members,
-      timeoutMs: 60_000,
-      settings: { "heartbeat-ms": 20 },
-    });
-  const nodes = await Promise.all([0, 1, 2].map(open));
-  await nodes[0]!.put("count", 1);
-  const { id } = await nodes[0]!.leader();
-  const isLeader = (kv: EmbeddedKv) => kv.node.nodeId === id;
-  await nodes.find(isLeader)?.close();
-  const rest = nodes.filter((kv) => !isLeader(kv));
-  await rest[0]!.put("count", 2);
-  assertEquals((await rest[1]!.get("count"))?.value, 2);
-  await Promise.all(rest.map((kv) => kv.close()));
-  await Deno.remove(directory, { recursive: true });
-});
+Deno.test(
+  "three embedded nodes in one process form a cluster that survives closing the leader",
+  heavy,
+  async () => {
+    const directory = await Deno.makeTempDir();
+    using ports = new Ports();
+    const addresses = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
+    const members = Object.fromEntries(
+      addresses.map((each, at) => [`n${at + 1}`, `http://${each}`]),
+    );
+    const open = (at: number) =>
+      RaftKV.open({
+        id: `n${at + 1}`,
+        directory: `${directory}/n${at + 1}`,
+        listen: addresses[at]!,
+        members,
+        timeoutMs: 60_000,
+        settings: { "heartbeat-ms": 20 },
+      });
+    const nodes = await Promise.all([0, 1, 2].map(open));
+    await nodes[0]!.put("count", 1);
+    const { id } = await nodes[0]!.leader();
+    const isLeader = (kv: EmbeddedKv) => kv.node.nodeId === id;
+    await nodes.find(isLeader)?.close();
+    const rest = nodes.filter((kv) => !isLeader(kv));
+    await rest[0]!.put("count", 2);
+    assertEquals((await rest[1]!.get("count"))?.value, 2);
+    await Promise.all(rest.map((kv) => kv.close()));
+    await Deno.remove(directory, { recursive: true });
+  },
+);
 
 Deno.test("RaftKV.open rejects invalid options with a ConfigError that names the option", async () => {
   await assertRejects(

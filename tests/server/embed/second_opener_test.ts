@@ -12,6 +12,7 @@ import { Program } from "../../support/harness/program.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
 import { LINUX, needs, slow } from "../../support/needs.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const ANCHOR = "docs/guides/embedding.md#one-owner-for-each-directory";
 
@@ -38,22 +39,26 @@ Deno.test("DirectoryInUseError from open, openKv and openMachine gives fitting a
   assertStringIncludes(read("docs/guides/embedding.md"), "\n## One owner for each directory\n");
 });
 
-Deno.test("an opener of a new directory gets DirectoryInUseError while another start has only its lock and the port", async () => {
-  using temporary = new TemporaryDirectory();
-  using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const options = { directory: temporary.path, listen: `127.0.0.1:${taken.addr.port}` };
-  const lock = await lockDataDirectory(temporary.path, denoVfs);
-  try {
-    await assertRejects(() => RaftKV.open(options), DirectoryInUseError);
-    await assertRejects(() => RaftKV.openKv(options), DirectoryInUseError);
-    await assertRejects(() => startMember(options), DirectoryInUseError);
-  } finally {
-    lock.release();
-  }
-  await assertRejects(() => RaftKV.open(options), PortTakenError);
-  assertEquals([...Deno.readDirSync(temporary.path)].map(({ name }) => name), ["LOCK"]);
-  await using _ = await RaftKV.open({ directory: temporary.path });
-});
+Deno.test(
+  "an opener of a new directory gets DirectoryInUseError while another start has only its lock and the port",
+  heavy,
+  async () => {
+    using temporary = new TemporaryDirectory();
+    using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    const options = { directory: temporary.path, listen: `127.0.0.1:${taken.addr.port}` };
+    const lock = await lockDataDirectory(temporary.path, denoVfs);
+    try {
+      await assertRejects(() => RaftKV.open(options), DirectoryInUseError);
+      await assertRejects(() => RaftKV.openKv(options), DirectoryInUseError);
+      await assertRejects(() => startMember(options), DirectoryInUseError);
+    } finally {
+      lock.release();
+    }
+    await assertRejects(() => RaftKV.open(options), PortTakenError);
+    assertEquals([...Deno.readDirSync(temporary.path)].map(({ name }) => name), ["LOCK"]);
+    await using _ = await RaftKV.open({ directory: temporary.path });
+  },
+);
 
 /** A folder with the modules of the guide. */
 class App implements Disposable {

@@ -106,21 +106,25 @@ for (const method of ["lock", "campaign"] as const) {
   );
 }
 
-Deno.test("canceling a repeated Lock call at another node does not release the lock that the lease already holds", async () => {
-  await using cluster = await startCluster();
-  const { links, cutOff, other } = cluster;
-  const lease = await cluster.grant();
-  await other.call("lock", { name: "q", lease });
-  // n1 forwards the call's first write, and gets the result only after its client has left.
-  links.hold((_, to) => to === "n1");
-  const again = cutOff.open("lock").send({ name: "q", lease }).end();
-  await cluster.queued();
-  again.stream.close(8);
-  await cluster.queued();
-  links.release();
-  for (let writes = 0; writes < 4; writes++) await cutOff.call("put", { key: "k" });
-  assertEquals(await cluster.queued(), [lease]);
-});
+Deno.test(
+  "canceling a repeated Lock call at another node does not release the lock that the lease already holds",
+  heavy,
+  async () => {
+    await using cluster = await startCluster();
+    const { links, cutOff, other } = cluster;
+    const lease = await cluster.grant();
+    await other.call("lock", { name: "q", lease });
+    // n1 forwards the call's first write, and gets the result only after its client has left.
+    links.hold((_, to) => to === "n1");
+    const again = cutOff.open("lock").send({ name: "q", lease }).end();
+    await cluster.queued();
+    again.stream.close(8);
+    await cluster.queued();
+    links.release();
+    for (let writes = 0; writes < 4; writes++) await cutOff.call("put", { key: "k" });
+    assertEquals(await cluster.queued(), [lease]);
+  },
+);
 
 Deno.test(
   "canceling two waiting Lock calls with the same lease removes their shared key from the queue",

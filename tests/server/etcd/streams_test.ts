@@ -57,24 +57,28 @@ Deno.test(
   },
 );
 
-Deno.test("every watch event of a large DeleteRange has its prevKv, and the response is fragmented on request", async () => {
-  await using store = await startStore();
-  const { grpc } = store;
-  const value = "v".repeat(700_000);
-  for (let at = 0; at < 6; at++) await grpc.call("put", { key: `k/${at}`, value });
-  const { header } = await grpc.call("deleteRange", { key: "k/", rangeEnd: "k0" });
-  const watch = { key: "k/", rangeEnd: "k0", startRevision: header!.revision, prevKv: true };
-  for (const [fragment, counts] of [[false, [6]], [true, [2, 2, 2]]] as const) {
-    const stream = grpc.open("watch").send({ createRequest: { ...watch, fragment } });
-    assert((await stream.next())!.created);
-    for (const [at, count] of counts.entries()) {
-      const response = (await stream.next())!;
-      assertEquals(response.fragment, at < counts.length - 1);
-      assertEquals(response.events.length, count);
-      assert(response.events.every(({ prevKv }) => text(prevKv!.value) === value));
+Deno.test(
+  "every watch event of a large DeleteRange has its prevKv, and the response is fragmented on request",
+  heavy,
+  async () => {
+    await using store = await startStore();
+    const { grpc } = store;
+    const value = "v".repeat(700_000);
+    for (let at = 0; at < 6; at++) await grpc.call("put", { key: `k/${at}`, value });
+    const { header } = await grpc.call("deleteRange", { key: "k/", rangeEnd: "k0" });
+    const watch = { key: "k/", rangeEnd: "k0", startRevision: header!.revision, prevKv: true };
+    for (const [fragment, counts] of [[false, [6]], [true, [2, 2, 2]]] as const) {
+      const stream = grpc.open("watch").send({ createRequest: { ...watch, fragment } });
+      assert((await stream.next())!.created);
+      for (const [at, count] of counts.entries()) {
+        const response = (await stream.next())!;
+        assertEquals(response.fragment, at < counts.length - 1);
+        assertEquals(response.events.length, count);
+        assert(response.events.every(({ prevKv }) => text(prevKv!.value) === value));
+      }
     }
-  }
-});
+  },
+);
 
 Deno.test("a watch can start at the compact revision, and is canceled if it starts earlier", async () => {
   await using store = await startStore();

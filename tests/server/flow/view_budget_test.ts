@@ -23,6 +23,7 @@ import { runOrThrow } from "../../../tools/run.ts";
 import { LINUX, needs } from "../../support/needs.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { unlessWindows } from "../../support/windows.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const KEYS = 200;
 const VALUE_BYTES = 10_000;
@@ -355,7 +356,7 @@ Deno.test("the node's own snapshot fails if its reads are slow, though each meet
   }
 });
 
-Deno.test("the node's own snapshot does not wait for the reads of backups", async () => {
+Deno.test("the node's own snapshot does not wait for the reads of backups", heavy, async () => {
   const node = new Node();
   const backups = Array.from({ length: 2 * READ_HANDLE_COUNT }, () => node.backUp());
   const snapshot = node.backUp({ isVital: true });

@@ -5,6 +5,7 @@ import { ROUTES } from "../../../server/operations/routes.ts";
 import { IN_MEMORY, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { head, rawExchange } from "../../support/harness/protocols/raw_http.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Gives the URL of a new node with the key `a` and the lease 1. */
 async function withNode(run: (url: string) => Promise<void>): Promise<void> {
@@ -32,46 +33,54 @@ function targetOf(path: string): string {
   return target === "/v1/key" ? `${target}?key=a` : target;
 }
 
-Deno.test("OPTIONS and 405 responses list the path's methods in the Allow header", () =>
-  withNode(async (url) => {
-    const port = Number(new URL(url).port);
-    for (const path of PATHS) {
-      const { status, headers } = await send(url + path, { method: "OPTIONS" });
-      assertEquals(status, 204, path);
-      const allowed = headers.allow?.split(", ") ?? [];
-      const served = ROUTES.filter((route) => targetOf(route.path) === path);
-      const expected = served.map(({ method }) => method.toUpperCase());
-      if (expected.includes("GET")) expected.push("HEAD");
-      assertEquals(allowed, [...expected, "OPTIONS"].sort(), path);
-      for (
-        const method of ["GET", "PUT", "POST", "DELETE", "PATCH", "TRACE", "BREW", "get", "M-X"]
-      ) {
-        if (allowed.includes(method)) continue;
-        const answer = await rawExchange(port, head(`${method} ${path}`));
-        assertEquals(answer.status, 405, `${method} ${path}`);
-        assertStringIncludes(answer.text, `\r\nallow: ${allowed.join(", ")}\r\n`);
-        assertStringIncludes(answer.text, '{"error":{"code":"method_not_allowed"');
+Deno.test(
+  "OPTIONS and 405 responses list the path's methods in the Allow header",
+  heavy,
+  () =>
+    withNode(async (url) => {
+      const port = Number(new URL(url).port);
+      for (const path of PATHS) {
+        const { status, headers } = await send(url + path, { method: "OPTIONS" });
+        assertEquals(status, 204, path);
+        const allowed = headers.allow?.split(", ") ?? [];
+        const served = ROUTES.filter((route) => targetOf(route.path) === path);
+        const expected = served.map(({ method }) => method.toUpperCase());
+        if (expected.includes("GET")) expected.push("HEAD");
+        assertEquals(allowed, [...expected, "OPTIONS"].sort(), path);
+        for (
+          const method of ["GET", "PUT", "POST", "DELETE", "PATCH", "TRACE", "BREW", "get", "M-X"]
+        ) {
+          if (allowed.includes(method)) continue;
+          const answer = await rawExchange(port, head(`${method} ${path}`));
+          assertEquals(answer.status, 405, `${method} ${path}`);
+          assertStringIncludes(answer.text, `\r\nallow: ${allowed.join(", ")}\r\n`);
+          assertStringIncludes(answer.text, '{"error":{"code":"method_not_allowed"');
+        }
       }
-    }
-  }));
+    }),
+);
 
-Deno.test("HEAD has the headers of GET and no body, and ends at once", () =>
-  withNode(async (url) => {
-    const port = Number(new URL(url).port);
-    const types = [undefined, "application/octet-stream", "application/x-ndjson", "text/html"];
-    const documents = ["/", "/openapi.json", "/reference", "/ui/main.js", "/v1/kv/none", "/none"];
-    for (const path of [...GET_PATHS, ...documents]) {
-      // The length of these changes with each request, or with the time.
-      for (const accept of /^\/(?:metrics|v1\/node|v1\/leases\/1)/.test(path) ? [] : types) {
-        const init = accept === undefined ? {} : { headers: { accept } };
-        const answer = await send(url + path, { ...init, method: "HEAD" });
-        assertEquals(answer, await send(url + path, init), `${path} ${accept}`);
+Deno.test(
+  "HEAD has the headers of GET and no body, and ends at once",
+  heavy,
+  () =>
+    withNode(async (url) => {
+      const port = Number(new URL(url).port);
+      const types = [undefined, "application/octet-stream", "application/x-ndjson", "text/html"];
+      const documents = ["/", "/openapi.json", "/reference", "/ui/main.js", "/v1/kv/none", "/none"];
+      for (const path of [...GET_PATHS, ...documents]) {
+        // The length of these changes with each request, or with the time.
+        for (const accept of /^\/(?:metrics|v1\/node|v1\/leases\/1)/.test(path) ? [] : types) {
+          const init = accept === undefined ? {} : { headers: { accept } };
+          const answer = await send(url + path, { ...init, method: "HEAD" });
+          assertEquals(answer, await send(url + path, init), `${path} ${accept}`);
+        }
+        // The answer ends with its head, or the next one would not be read.
+        const { text } = await rawExchange(port, head(`HEAD ${path}`));
+        assertEquals(text.indexOf("\r\n\r\n"), text.length - 4, path);
       }
-      // The answer ends with its head, or the next one would not be read.
-      const { text } = await rawExchange(port, head(`HEAD ${path}`));
-      assertEquals(text.indexOf("\r\n\r\n"), text.length - 4, path);
-    }
-  }));
+    }),
+);
 
 Deno.test("streaming responses set X-Accel-Buffering: no", () =>
   withNode(async (url) => {

@@ -8,6 +8,7 @@ import { deriveMemberToken } from "../../../server/auth/tokens.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { accountOf, entryOf, Places, SECRET, shellAt } from "./releases.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const seats = defineStateMachine({
   versions: [1, 2],
@@ -97,37 +98,41 @@ Deno.test("status, health, member list and /metrics work on a node with a custom
   );
 });
 
-Deno.test("manual and scheduled backups both restore a custom machine's state and version", async () => {
-  await using places = new Places();
-  const [saved, folder] = [`${places.root}/saved.backup`, `${places.root}/backups`];
-  const shell = shellAt(places.urlOf(0));
-  {
-    await using group = await RaftKV.openMachine(seats, places.listening());
-    await group.propose(1);
-    assertEquals((await shell(`snapshot save ${saved}`)).code, 0);
-    await group.propose(2);
-  }
-  {
-    const settings = { "backup-dir": folder };
-    await using _group = await RaftKV.openMachine(seats, { ...places.listening(), settings });
-    await until("a backup", () => places.events.some(({ kind }) => kind === "backup_saved"));
-    assertStringIncludes((await shell("status")).stdout, "last backup");
-  }
-  const scheduled = (await shell(`snapshot list ${folder}`)).stdout.trim().split(/\s/).at(-1)!;
-  assertStringIncludes(
-    (await shell(`snapshot inspect ${saved}`)).stdout,
-    "version 2 of a program's",
-  );
-  for (const [at, file, state] of [[1, saved, [1n]], [2, scheduled, [1n, 2n]]] as const) {
-    const options = places.listening(at);
-    const place = `--data ${options.directory} --id n1 --cluster n1=${places.urlOf(at)}`;
-    assertEquals((await shell(`snapshot restore ${file} ${place}`)).code, 0);
-    await using group = await RaftKV.openMachine(seats, options);
-    await group.propose(3);
-    assertEquals([await group.query(), group.version], [[...state, 3n], 2]);
-  }
-  assertEquals(places.errors, []);
-});
+Deno.test(
+  "manual and scheduled backups both restore a custom machine's state and version",
+  heavy,
+  async () => {
+    await using places = new Places();
+    const [saved, folder] = [`${places.root}/saved.backup`, `${places.root}/backups`];
+    const shell = shellAt(places.urlOf(0));
+    {
+      await using group = await RaftKV.openMachine(seats, places.listening());
+      await group.propose(1);
+      assertEquals((await shell(`snapshot save ${saved}`)).code, 0);
+      await group.propose(2);
+    }
+    {
+      const settings = { "backup-dir": folder };
+      await using _group = await RaftKV.openMachine(seats, { ...places.listening(), settings });
+      await until("a backup", () => places.events.some(({ kind }) => kind === "backup_saved"));
+      assertStringIncludes((await shell("status")).stdout, "last backup");
+    }
+    const scheduled = (await shell(`snapshot list ${folder}`)).stdout.trim().split(/\s/).at(-1)!;
+    assertStringIncludes(
+      (await shell(`snapshot inspect ${saved}`)).stdout,
+      "version 2 of a program's",
+    );
+    for (const [at, file, state] of [[1, saved, [1n]], [2, scheduled, [1n, 2n]]] as const) {
+      const options = places.listening(at);
+      const place = `--data ${options.directory} --id n1 --cluster n1=${places.urlOf(at)}`;
+      assertEquals((await shell(`snapshot restore ${file} ${place}`)).code, 0);
+      await using group = await RaftKV.openMachine(seats, options);
+      await group.propose(3);
+      assertEquals([await group.query(), group.version], [[...state, 3n], 2]);
+    }
+    assertEquals(places.errors, []);
+  },
+);
 
 Deno.test("snapshot restore keeps the cluster version of an old machine backup, and the first leader raises it", async () => {
   await using places = new Places();

@@ -10,25 +10,29 @@ import { heavy } from "../../support/heavy.ts";
 
 const SECRET = "a secret of the cluster";
 
-Deno.test("a node joins with one URL, gets an id, catches up, votes and serves", async () => {
-  await using site = new InProcessCluster(JOINING);
-  const first = await site.startAt("a");
-  assertEquals(await put(first, "before"), 200);
-  const second = await site.startAt("b", { join: first.url });
-  assertMatch(second.nodeId, /^n-[\da-f]{16}$/);
-  // The space for a full disk, as in the directory of every other node.
-  const reserves = ["a", "b"].map((name) => Deno.statSync(`${site.path(name)}/reserve`).size);
-  assertEquals(reserves[1], reserves[0]);
-  await inRole(first, second, "voter");
-  await until("it to have what was there before", () => seen(second, "before"));
-  assertEquals(await put(second, "after"), 200);
-  const third = await site.startAt("c", { join: second.url });
-  await inRole(second, third, "voter");
-  assertEquals((await members(third)).members.length, 3);
-  const kinds = site.events.map(({ kind }) => kind);
-  assert(kinds.includes("joined") && kinds.includes("catching_up"));
-  await until("it to say that it votes", () => site.events.some(({ kind }) => kind === "votes"));
-});
+Deno.test(
+  "a node joins with one URL, gets an id, catches up, votes and serves",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(JOINING);
+    const first = await site.startAt("a");
+    assertEquals(await put(first, "before"), 200);
+    const second = await site.startAt("b", { join: first.url });
+    assertMatch(second.nodeId, /^n-[\da-f]{16}$/);
+    // The space for a full disk, as in the directory of every other node.
+    const reserves = ["a", "b"].map((name) => Deno.statSync(`${site.path(name)}/reserve`).size);
+    assertEquals(reserves[1], reserves[0]);
+    await inRole(first, second, "voter");
+    await until("it to have what was there before", () => seen(second, "before"));
+    assertEquals(await put(second, "after"), 200);
+    const third = await site.startAt("c", { join: second.url });
+    await inRole(second, third, "voter");
+    assertEquals((await members(third)).members.length, 3);
+    const kinds = site.events.map(({ kind }) => kind);
+    assert(kinds.includes("joined") && kinds.includes("catching_up"));
+    await until("it to say that it votes", () => site.events.some(({ kind }) => kind === "votes"));
+  },
+);
 
 Deno.test("a restarted node keeps its identity without --join or with a dead --join URL", async () => {
   await using site = new InProcessCluster(JOINING);
@@ -92,7 +96,7 @@ Deno.test("joining or adding a member with an existing member's URL is refused",
   assertEquals((await members(first)).members.length, 2);
 });
 
-Deno.test("two nodes that join at once both become members, under two ids", async () => {
+Deno.test("two nodes that join at once both become members, under two ids", heavy, async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   const [b, c] = await Promise.all([
@@ -121,20 +125,24 @@ Deno.test("a removed leader or follower shuts down with NotAMemberError, and the
   assertEquals(error?.code, "no_voter_left");
 });
 
-Deno.test("a member removed while stopped shuts down on restart and causes no election", async () => {
-  await using site = new InProcessCluster(JOINING);
-  const first = await site.startAt("a");
-  const second = await site.startAt("b", { join: first.url });
-  const third = await site.startAt("c", { join: first.url });
-  await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
-  await third.close();
-  await change(first, { remove: [third.nodeId] });
-  const leader = async () => await (await fetch(`${first.url}/cluster/leader`)).json();
-  const before = await leader();
-  const back = await site.startAt("c", HASTY);
-  await assertRejects(() => back.finished, NotAMemberError, "It was removed");
-  assertEquals(await leader(), before);
-});
+Deno.test(
+  "a member removed while stopped shuts down on restart and causes no election",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(JOINING);
+    const first = await site.startAt("a");
+    const second = await site.startAt("b", { join: first.url });
+    const third = await site.startAt("c", { join: first.url });
+    await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
+    await third.close();
+    await change(first, { remove: [third.nodeId] });
+    const leader = async () => await (await fetch(`${first.url}/cluster/leader`)).json();
+    const before = await leader();
+    const back = await site.startAt("c", HASTY);
+    await assertRejects(() => back.finished, NotAMemberError, "It was removed");
+    assertEquals(await leader(), before);
+  },
+);
 
 Deno.test(
   "a node that lost its directory must rejoin with --replaces and gets a new id",

@@ -27,24 +27,28 @@ async function has(url: string, key: string): Promise<boolean> {
   return response.ok;
 }
 
-Deno.test("a node first started with a missing or mistyped --cluster list joins once the list is corrected", async () => {
-  for (const slip of ["none", "typo"]) {
-    await using site = new InProcessCluster(OPTIONS);
-    const cluster = site.list().replace(site.url("n2"), site.url("vacant"));
-    const third = await site.startAt("n3", { id: "n3", ...slip === "typo" && { cluster } });
-    if (slip === "none") {
-      await until("it to commit its members, version and quota", async () => {
-        const response = await fetch(`${site.url("n3")}/cluster/status`);
-        return (await response.json()).nodes[0].commitIndex >= 4;
-      });
+Deno.test(
+  "a node first started with a missing or mistyped --cluster list joins once the list is corrected",
+  heavy,
+  async () => {
+    for (const slip of ["none", "typo"]) {
+      await using site = new InProcessCluster(OPTIONS);
+      const cluster = site.list().replace(site.url("n2"), site.url("vacant"));
+      const third = await site.startAt("n3", { id: "n3", ...slip === "typo" && { cluster } });
+      if (slip === "none") {
+        await until("it to commit its members, version and quota", async () => {
+          const response = await fetch(`${site.url("n3")}/cluster/status`);
+          return (await response.json()).nodes[0].commitIndex >= 4;
+        });
+      }
+      await third.close();
+      const first = await site.startMember("n1");
+      await site.startMembers(["n2", "n3"]);
+      await until("a write to be committed", () => put(first.url, "a"));
+      await until("the third to have it", () => has(site.url("n3"), "a"));
     }
-    await third.close();
-    const first = await site.startMember("n1");
-    await site.startMembers(["n2", "n3"]);
-    await until("a write to be committed", () => put(first.url, "a"));
-    await until("the third to have it", () => has(site.url("n3"), "a"));
-  }
-});
+  },
+);
 
 Deno.test(
   "a node with data of a different cluster than --cluster fails to start, names both, and keeps its data",

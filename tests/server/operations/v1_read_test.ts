@@ -158,7 +158,7 @@ Deno.test("keysOnly=true returns items without values", async () => {
   assertEquals(items, [{ key: "a", createRevision: 2, modRevision: 2, version: 1 }]);
 });
 
-Deno.test("countOnly at an old revision ignores later writes", async () => {
+Deno.test("countOnly at an old revision ignores later writes", heavy, async () => {
   const app = await withKeys(Array.from({ length: 1_200 }, (_, i) => `k${i}`));
   const { count } = await jsonOf(app, "/v1/kv?revision=1001&countOnly=true");
   assertEquals(count, 1_000);

@@ -3,9 +3,11 @@
 import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { ConfigError } from "@raftkv/server";
 import { contentsOf, IN_BUCKET, IN_DIRECTORY, inLab, ROOT_TOKEN } from "./lab.ts";
+import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
   "no node founds a store beside the backups of another, also with --heal on",
+  heavy,
   inLab(async (lab) => {
     const store = await lab.found(lab.trio, IN_BUCKET);
     for (const HEAL of ["off", "on"]) {
@@ -63,6 +65,7 @@ Deno.test(
 
 Deno.test(
   "backups, and a bucket that is down, do not keep a node from healing or joining",
+  heavy,
   inLab(async (lab) => {
     await lab.found(lab.trio, IN_BUCKET);
     lab.outage = "down";

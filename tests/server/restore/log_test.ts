@@ -38,6 +38,7 @@ Deno.test(
 
 Deno.test(
   "a clean stop of all members uploads the rest, even of a store that has only just begun",
+  heavy,
   inLab(async (lab) => {
     const kv = await lab.run(lab.trio, IN_BUCKET);
     await kv.put("a", 1);

@@ -50,6 +50,7 @@ Deno.test(
 
 Deno.test(
   "a first member without a list restores together with those that joined it and have no backups",
+  heavy,
   inLab(async (lab) => {
     const [first, ...others] = lab.trio;
     const start = (settings: object) => {
@@ -72,6 +73,7 @@ Deno.test(
 
 Deno.test(
   "set on one member of several, --restore only makes that member wait",
+  heavy,
   inLab(async (lab) => {
     const RESTORE = await lab.found(lab.trio, IN_BUCKET);
     lab.startAll([lab.one], { ...IN_BUCKET, RESTORE }, { list: lab.trio });
@@ -87,6 +89,7 @@ Deno.test(
 
 Deno.test(
   "nothing is restored while a member that only the backup or the directory knows still serves",
+  heavy,
   inLab(async (lab) => {
     const RESTORE = await lab.found(lab.trio, IN_BUCKET);
     const stranger = lab.boxes[3]!;
@@ -146,6 +149,7 @@ Deno.test(
 
 Deno.test(
   "the member whose own directory has the newest backups restores",
+  heavy,
   inLab(async (lab) => {
     const settings = { ...IN_DIRECTORY, BACKUP_INTERVAL_MS: "1h" };
     const RESTORE = await lab.found(lab.trio, settings);
@@ -193,6 +197,7 @@ Deno.test(
 
 Deno.test(
   "renewals and elections after the last upload are no later writes",
+  heavy,
   inLab(async (lab) => {
     const RESTORE = await lab.found(lab.trio, IN_BUCKET);
     const kv = lab.client(lab.trio);
@@ -208,6 +213,7 @@ Deno.test(
 
 Deno.test(
   "with --restore left in place, an emptied member heals and gets the later writes",
+  heavy,
   inLab(async (lab) => {
     const settings = { ...IN_BUCKET, RESTORE: await lab.found(lab.trio, IN_BUCKET) };
     wipeAll(lab);
@@ -342,6 +348,7 @@ Deno.test(
 
 Deno.test(
   "lease ids and sessions rise with each restore of one backup",
+  heavy,
   inLab(async (lab) => {
     const store = await lab.found(lab.trio, IN_BUCKET);
     let last = { lease: 0, index: 0 };
@@ -401,6 +408,7 @@ async function restoreWithoutCopying(lab: Lab, boxes: readonly Box[]): Promise<S
 
 Deno.test(
   "members that have joined a restore without getting its state start over if its only copy is lost",
+  heavy,
   inLab(async (lab) => {
     const settings = await restoreWithoutCopying(lab, lab.trio.slice(1));
     lab.one.wipe();
@@ -427,6 +435,7 @@ Deno.test(
 
 Deno.test(
   "a gap in one member's directory does not hold up the member that has the latest state",
+  heavy,
   inLab(async (lab) => {
     const RESTORE = await lab.found(lab.trio, IN_DIRECTORY);
     const kv = lab.client(lab.trio);

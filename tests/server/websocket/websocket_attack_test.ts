@@ -7,6 +7,7 @@ import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { RawSocket } from "./raw_socket.ts";
 import { connect, type NodeUnderTest, resultOf, withNode } from "../ws_client.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const utf8 = (text: string) => new TextEncoder().encode(text);
 
@@ -80,6 +81,7 @@ Deno.test("an endlessly fragmented message closes the socket with 1009", () =>
 
 Deno.test(
   "a client that floods requests and never reads causes only a bounded number of reads and bounded memory",
+  heavy,
   () =>
     withNode(async (subject) => {
       const { url, service } = subject;

@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { RawSocket } from "./raw_socket.ts";
 import { type Client, connect, type Message, resultOf, withNode } from "../ws_client.ts";
+import { heavy } from "../../support/heavy.ts";
 
 async function put(client: Client, key: string, value: unknown = 1): Promise<void> {
   const id = nextId++;
@@ -142,30 +143,34 @@ rules("the only option filters a watch to puts or to deletes", async ({ watcher,
   }
 });
 
-Deno.test("an unread watch buffers a bounded amount and later delivers every event", () =>
-  withNode(async (subject) => {
-    const { url, connections } = subject;
-    await using writer = await connect(url);
-    // Read by hand: the runtime's own client would read ahead.
-    using raw = await RawSocket.open(url);
-    await raw.send({ id: 1, op: "watch", prefix: "", revision: 2 });
-    const count = 400;
-    const value = "v".repeat(65_536);
-    let mostBytes = 0;
-    for (let n = 0; n < count; n++) {
-      await put(writer, `k${n % 3}`, value);
-      mostBytes = Math.max(mostBytes, connections.unreadBytes);
-    }
-    // Of 25 MiB of events; the rest is still where it always was, in the past that is kept.
-    assert(mostBytes < 2_000_000, `${mostBytes} bytes`);
-    assertEquals(connections.watchCount, 1);
-    let next = 2;
-    for await (const message of raw.messages()) {
-      if (message.type !== "events") continue;
-      assertEquals(message.revision, next++);
-      if (next === count + 2) break;
-    }
-  }));
+Deno.test(
+  "an unread watch buffers a bounded amount and later delivers every event",
+  heavy,
+  () =>
+    withNode(async (subject) => {
+      const { url, connections } = subject;
+      await using writer = await connect(url);
+      // Read by hand: the runtime's own client would read ahead.
+      using raw = await RawSocket.open(url);
+      await raw.send({ id: 1, op: "watch", prefix: "", revision: 2 });
+      const count = 400;
+      const value = "v".repeat(65_536);
+      let mostBytes = 0;
+      for (let n = 0; n < count; n++) {
+        await put(writer, `k${n % 3}`, value);
+        mostBytes = Math.max(mostBytes, connections.unreadBytes);
+      }
+      // Of 25 MiB of events; the rest is still where it always was, in the past that is kept.
+      assert(mostBytes < 2_000_000, `${mostBytes} bytes`);
+      assertEquals(connections.watchCount, 1);
+      let next = 2;
+      for await (const message of raw.messages()) {
+        if (message.type !== "events") continue;
+        assertEquals(message.revision, next++);
+        if (next === count + 2) break;
+      }
+    }),
+);
 
 Deno.test("watches beyond watchesMax per socket fail with overloaded, even when requested in one batch", () =>
   withNode(async (of) => {

@@ -40,11 +40,15 @@ Deno.test(
   },
 );
 
-Deno.test("a follower whose fsync fails during shutdown exits with the I/O error", () =>
-  withThreeNodes(async (site) => {
-    const follower = [...site.members].find((machine) => machine !== site.leader)!;
-    assertStringIncludes(await stopOnFailingDisk(site, follower), IO_ERROR_MESSAGE);
-  }));
+Deno.test(
+  "a follower whose fsync fails during shutdown exits with the I/O error",
+  heavy,
+  () =>
+    withThreeNodes(async (site) => {
+      const follower = [...site.members].find((machine) => machine !== site.leader)!;
+      assertStringIncludes(await stopOnFailingDisk(site, follower), IO_ERROR_MESSAGE);
+    }),
+);
 
 Deno.test(
   "a member catches up with an idle leader whose snapshot is damaged",

@@ -17,6 +17,7 @@ import {
 import { HeldLinks } from "./held_links.ts";
 import { Ports } from "./ports.ts";
 import { TemporaryDirectory } from "./temporary_directory.ts";
+import { LIMITS } from "@raftkv/core";
 
 /** Settings of a node, by the names of their flags. */
 export type Flags = Readonly<Record<string, string>>;
@@ -41,6 +42,19 @@ export const IN_MEMORY: InProcessOptions = { security: "none", flags: { data: ":
 /** Returns the flags for a range of election timeouts. */
 export function electionTimeout(msMin: number, msMax: number): Flags {
   return { "election-timeout-ms-min": `${msMin}`, "election-timeout-ms-max": `${msMax}` };
+}
+
+/** The texts of the files of `raftkv certs`, by their names. */
+type CredentialFiles = readonly (readonly [name: string, text: string])[];
+
+/** Issuing takes longer than most tests, so a cluster takes over the credentials of one that has ended. */
+const unusedCredentials: CredentialFiles[] = [];
+
+function makeCredentials(): CredentialFiles {
+  using directory = new TemporaryDirectory();
+  const subjects = parseSubjects({ nodes: ["n1=localhost"], clients: ["client"], days: 1 });
+  return writeMissingOrRenewedCredentials(directory.path, { subjects, renews: false }).written
+    .map((name) => [name, Deno.readTextFileSync(`${directory.path}/${name}`)]);
 }
 
 /**
@@ -73,8 +87,11 @@ export class InProcessCluster implements AsyncDisposable {
     const credentials = { none: {}, secret, tls: { ...secret, ...this.tls, ...this.closed } };
     this.#options = { security, flags: { ...credentials[security], ...flags } };
     if (security === "none") return;
-    const subjects = parseSubjects({ nodes: ["n1=localhost"], clients: ["client"], days: 1 });
-    writeMissingOrRenewedCredentials(this.files.path, { subjects, renews: false });
+    const files = unusedCredentials.pop() ?? makeCredentials();
+    this.#owned.defer(() => void unusedCredentials.push(files));
+    for (const [name, text] of files) {
+      Deno.writeTextFileSync(this.path(name), text, { mode: 0o600 });
+    }
   }
 
   get root(): string {
@@ -136,12 +153,14 @@ export class InProcessCluster implements AsyncDisposable {
     const listen = given.listen ?? this.address(name);
     const flags = { listen, data: this.path(name), ...this.#options.flags, ...given };
     const host = this.#links?.hostOf(name) ?? systemHost;
-    // The secret is new, so a name that has never run has no former peers to listen for.
+    // No running node has the secret, so a name that has never run has no former peers to listen for.
     const isSecretRandom = !this.#lastStarts.has(name);
     const config = { ...loadNodeConfig({ flags, env: {}, file: null }), isSecretRandom };
     const node = await startNodeOn(host, config, {
       onEvent: (event) => this.events.push(event),
       signal: AbortSignal.any([signal, this.#ended.signal]),
+      // Filling the usual reserve would be half of the work of a start.
+      storeSizes: { ...LIMITS, reserveBytes: 65_536 },
     });
     this.#lastStarts.set(name, { node, flags });
     return this.#owned.adopt(node, () => this.#closeAtEnd(node));

@@ -111,18 +111,22 @@ Deno.test(
   },
 );
 
-Deno.test("import from etcd reads at one revision, skips expired leases, and counts later writes that it missed", async () => {
-  await using site = new InProcessCluster();
-  using owned = new DisposableStack();
-  const { source, target, args } = await twoNodes(site, owned);
-  const { stdout, stderr } = await duringImport([...args, "--json"], async () => {
-    await source.call("put", { key: "zzz" });
-    await source.call("revoke", { ID: HOLDER });
-  });
-  const { stored, leases, expired, missed } = JSON.parse(stdout);
-  assertEquals([stored, leases, expired, missed], [PLAIN_KEYS + 1, 1, 2, 2], stderr);
-  assertEquals((await target.call("range", ALL_KEYS)).count, `${stored}`);
-});
+Deno.test(
+  "import from etcd reads at one revision, skips expired leases, and counts later writes that it missed",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    using owned = new DisposableStack();
+    const { source, target, args } = await twoNodes(site, owned);
+    const { stdout, stderr } = await duringImport([...args, "--json"], async () => {
+      await source.call("put", { key: "zzz" });
+      await source.call("revoke", { ID: HOLDER });
+    });
+    const { stored, leases, expired, missed } = JSON.parse(stdout);
+    assertEquals([stored, leases, expired, missed], [PLAIN_KEYS + 1, 1, 2, 2], stderr);
+    assertEquals((await target.call("range", ALL_KEYS)).count, `${stored}`);
+  },
+);
 
 /** Runs an import, which reads its source through a relay that pauses after the first response. */
 async function duringImport(args: string[], work: (context: FakeSurroundings) => Promise<void>) {

@@ -39,34 +39,41 @@ async function runThrough(
   return await raftkv(["member", ...line.split(" "), "--node", url, "--timeout", "60s"]);
 }
 
-Deno.test("member commands confirm their change through another member if the response is lost", async () => {
-  await using site = new InProcessCluster(JOINING);
-  const first = await site.startAt("a");
-  const said = async (line: string) => {
-    const { code, stdout, stderr } = await runThrough(first, line);
-    assertEquals(code, 0, `${line}: ${stderr}`);
-    return stdout;
-  };
-  const learnerId = async () => (await members(first)).members.find(({ id }) => id !== "n1")!.id;
-  assertMatch(
-    await said(`add ${site.url("vacant")} --learner`),
-    /^added n-\w+ at \S+ as a learner\n/,
-  );
-  const replaced = await learnerId();
-  assertMatch(
-    await said(`replace ${replaced} ${site.url("vacant")} --wait`),
-    /^added .* as a learner, in place of/,
-  );
-  const id = await learnerId();
-  assertMatch(await said(`move ${id} http://127.0.0.1:1`), /is now at/);
-  assertEquals(await said(`remove ${id}`), `removed ${id}; 1 voter is left\n`);
+Deno.test(
+  "member commands confirm their change through another member if the response is lost",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(JOINING);
+    const first = await site.startAt("a");
+    const said = async (line: string) => {
+      const { code, stdout, stderr } = await runThrough(first, line);
+      assertEquals(code, 0, `${line}: ${stderr}`);
+      return stdout;
+    };
+    const learnerId = async () => (await members(first)).members.find(({ id }) => id !== "n1")!.id;
+    assertMatch(
+      await said(`add ${site.url("vacant")} --learner`),
+      /^added n-\w+ at \S+ as a learner\n/,
+    );
+    const replaced = await learnerId();
+    assertMatch(
+      await said(`replace ${replaced} ${site.url("vacant")} --wait`),
+      /^added .* as a learner, in place of/,
+    );
+    const id = await learnerId();
+    assertMatch(await said(`move ${id} http://127.0.0.1:1`), /is now at/);
+    assertEquals(await said(`remove ${id}`), `removed ${id}; 1 voter is left\n`);
 
-  const listen = site.address("vacant");
-  await said(`add ${site.url("vacant")} --learner`);
-  const second = await site.startAt("b", { join: first.url, listen });
-  await inRole(first, second, "learner");
-  assertEquals(await said(`promote ${second.nodeId}`), `${second.nodeId} votes; 2 voters in all\n`);
-});
+    const listen = site.address("vacant");
+    await said(`add ${site.url("vacant")} --learner`);
+    const second = await site.startAt("b", { join: first.url, listen });
+    await inRole(first, second, "learner");
+    assertEquals(
+      await said(`promote ${second.nodeId}`),
+      `${second.nodeId} votes; 2 voters in all\n`,
+    );
+  },
+);
 
 Deno.test("member add --wait continues through the other members after its endpoint goes away", async () => {
   await using site = new InProcessCluster(JOINING);

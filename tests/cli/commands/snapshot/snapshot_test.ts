@@ -129,13 +129,17 @@ Deno.test(
     }),
 );
 
-Deno.test("snapshot save creates the file with mode 0600 and leaves no temporary file", () =>
-  withFolder(async (folder) => {
-    const { file } = await saved(folder);
-    const { mode } = await Deno.stat(file);
-    if (Deno.build.os !== "windows") assertEquals(mode! & 0o777, 0o600);
-    assertEquals([...Deno.readDirSync(folder)].map(({ name }) => name), ["backup"]);
-  }));
+Deno.test(
+  "snapshot save creates the file with mode 0600 and leaves no temporary file",
+  heavy,
+  () =>
+    withFolder(async (folder) => {
+      const { file } = await saved(folder);
+      const { mode } = await Deno.stat(file);
+      if (Deno.build.os !== "windows") assertEquals(mode! & 0o777, 0o600);
+      assertEquals([...Deno.readDirSync(folder)].map(({ name }) => name), ["backup"]);
+    }),
+);
 
 Deno.test("snapshot save discards a truncated download and keeps the existing backup file", () =>
   withFolder(async (folder) => {

@@ -67,17 +67,21 @@ Deno.test(
     }, SMALL_STORE),
 );
 
-Deno.test("sync deletes first, and says so, if old and new keys together would exceed the quota", () =>
-  withNode(async ({ kv, command }) => {
-    const value = "x".repeat(400_000);
-    for (let at = 0; at < 7; at++) await kv.put(`shop/old${at}`, value);
-    using folder = folderOf(manyFiles(7, value));
-    const { code, stderr } = await command(
-      `sync ${folder.path} shop/ --delete --yes --allow-non-atomic`,
-    );
-    assertStringIncludes(stderr, "the deletions come first");
-    assertEquals([code, await kv.count({ prefix: "shop/k" }), await kv.count()], [0, 7, 7]);
-  }, SMALL_STORE));
+Deno.test(
+  "sync deletes first, and says so, if old and new keys together would exceed the quota",
+  heavy,
+  () =>
+    withNode(async ({ kv, command }) => {
+      const value = "x".repeat(400_000);
+      for (let at = 0; at < 7; at++) await kv.put(`shop/old${at}`, value);
+      using folder = folderOf(manyFiles(7, value));
+      const { code, stderr } = await command(
+        `sync ${folder.path} shop/ --delete --yes --allow-non-atomic`,
+      );
+      assertStringIncludes(stderr, "the deletions come first");
+      assertEquals([code, await kv.count({ prefix: "shop/k" }), await kv.count()], [0, 7, 7]);
+    }, SMALL_STORE),
+);
 
 Deno.test("sync correctly reports whether its undo is atomic, and how long the undo stays available", () =>
   withNode(async ({ kv, command }) => {
