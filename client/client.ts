@@ -61,8 +61,8 @@ export interface Client extends Kv {
   tryLock(name: string, options?: LockOptions): Promise<Claim | null>;
 
   /**
-   * Waits for a lock like {@linkcode Kv.lock}, runs `work`, and releases the lock. If the client
-   * is closed while `work` runs, the lock is left to expire, and the call rejects.
+   * Waits for a lock, runs `work`, and releases the lock. It waits like {@linkcode Kv.lock}. If the
+   * client is closed while `work` runs, the lock is left to expire, and the call rejects.
    *
    * @throws {ClaimLostError} after `work` has returned, unless the store confirms that the lock was
    *   held until then
@@ -246,7 +246,7 @@ export interface Client extends Kv {
   backup(options?: OptionsOf<"snapshot">): Promise<ReadableStream<Uint8Array>>;
 
   /**
-   * Streams the audit log of one node as lines of JSON, like {@linkcode Client.backup}.
+   * Streams the audit log of one node as lines of JSON. It streams like {@linkcode Client.backup}.
    *
    * @example
    * ```ts

@@ -107,11 +107,12 @@ async function commands(): Promise<readonly Part[]> {
       path === "serve" && NODE_SETTINGS.some(({ name }) => name === flag.name);
     return { path, command, flags: (await flagsOf(command)).filter((flag) => !isSetting(flag)) };
   }));
-  // A flag that is the same in several commands is described once, if its name has no other such meaning.
+  // Of the meanings that several commands give a flag, the commonest is described once.
   const uses = Map.groupBy(all.flatMap(({ flags }) => flags), flagLine);
-  const repeated = [...uses.values()].filter(({ length }) => length > 1).map(([flag]) => flag!);
+  const repeated = [...uses.values()].filter(({ length }) => length > 1)
+    .sort((a, b) => b.length - a.length).map(([flag]) => flag!);
   const shared = [...Map.groupBy(repeated, flagName).values()]
-    .flatMap((same) => same.length === 1 ? same.map(flagLine) : []).sort();
+    .map(([commonest]) => flagLine(commonest!)).sort();
   const lines = all.flatMap(({ path, command, flags }) => {
     const { own = [], named = [] } = Object.groupBy(
       flags,
@@ -143,11 +144,13 @@ function flagLine({ name, value, summary }: Flag): string {
   return `- \`--${name}${value === undefined ? "" : ` ${value}`}\`: ${quoted(summary)}`;
 }
 
+const USUAL_RANGE = "from 1 to 3600000";
+
 function settings(): readonly Part[] {
   const lines = NODE_SETTINGS.map(({ name, meaning, placeholder, expected, isSecret }) => {
     const flag = isSecret ? "" : `\`--${name} ${placeholder}\`, `;
     const [range] = /from \d+ to \d+/.exec(expected) ?? [];
-    const text = range === undefined ? meaning : `${meaning}; ${range}`;
+    const text = range === undefined || range === USUAL_RANGE ? meaning : `${meaning}; ${range}`;
     return `- ${flag}\`${variableOf(name)}\`: ${quoted(text)}`;
   });
   return [
@@ -155,7 +158,7 @@ function settings(): readonly Part[] {
     "[Configuration](configuration.md) says how to set these on a node. `MS` is a number of " +
     "milliseconds, or a [duration](command-line.md#durations) with units. A `SIZE` is a number " +
     "of bytes, or a whole number of `KiB`, `MiB`, `GiB` or `TiB`, as in `64MiB`. The ranges " +
-    "below are in milliseconds and bytes.",
+    `below are in milliseconds and bytes. An \`MS\` without one goes ${USUAL_RANGE}.`,
     lines,
   ];
 }

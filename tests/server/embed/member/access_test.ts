@@ -86,7 +86,7 @@ Deno.test(
       );
     }
 
-    // This is the step of docs/upgrading.md.
+    // This is the step of CHANGELOG.md.
     const unlocking = await members.start(0, OPEN);
     await unlocking.kv.auth.configure({ enabled: false });
     await unlocking.close();
