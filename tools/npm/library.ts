@@ -3,7 +3,7 @@
 import { walkSync } from "@std/fs/walk";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { ROOT, scratchDirectory, step } from "../build_step.ts";
+import { ROOT, step } from "../build_step.ts";
 import { bundle } from "../bundle/bundler.ts";
 import { NOTICES } from "../bundle/notices.ts";
 
@@ -11,8 +11,8 @@ const REFERENCES = `/// <reference lib="es2022" />
 /// <reference lib="esnext.disposable" />
 `;
 
-/** The specifier of one of our packages, unless it stands in an example of a doc comment. */
-const OWN_SPECIFIER = /(?<=")(?<!^ *\* .*)@raftkv\/[^"]+/gm;
+/** The specifier of one of our modules, unless it stands in an example of a doc comment. */
+const OWN_SPECIFIER = /(?<=")(?<!^ *\* .*)(?:@raftkv\/[^"]+|\.[^"\s]+\.ts)(?=")/gm;
 
 /** Writes the files of `@raftkv/client`, and returns its own fields of `package.json`. */
 export async function buildClient(folder: string): Promise<object> {
@@ -35,9 +35,7 @@ async function buildLibrary(member: string, folder: string): Promise<object> {
     const flags = ["--platform=browser", `--format=${format}`, "--output", join(folder, name)];
     await step(["deno", "bundle", "--quiet", "--external=node:v8", ...flags, `${member}/mod.ts`]);
   }
-  for (const each of new Set([member, "client", "core"])) {
-    await writeTypes(each, join(folder, "types"));
-  }
+  await writeTypes(member, join(folder, "types"));
   // The declarations count as CommonJS, which both kinds of module can import.
   const types = `${REFERENCES}export * from "./types/${member}/mod.js";\n`;
   for (const name of ["mod.d.ts", "mod.d.mts"]) Deno.writeTextFileSync(join(folder, name), types);
@@ -49,21 +47,19 @@ async function buildLibrary(member: string, folder: string): Promise<object> {
   };
 }
 
-/** Takes the declarations of a member from `deno pack`; they name those of others by their path. */
+/** Writes the declarations of a member and of all that it imports. They name each other by path. */
 async function writeTypes(member: string, types: string): Promise<void> {
-  const scratch = scratchDirectory();
-  const packed = join(scratch, "packed.tgz");
-  await step(["deno", "pack", "--allow-dirty", "--output", packed], join(ROOT, member));
-  await step(["tar", "-xzf", packed], scratch);
-  for (const { path } of walkSync(scratch, { includeDirs: false, includeSymlinks: false })) {
-    if (!path.endsWith(".d.ts")) continue;
-    const target = join(types, member, relative(join(scratch, "package"), path));
-    const text = Deno.readTextFileSync(path).replaceAll(OWN_SPECIFIER, (specifier) => {
+  const flags = ["--quiet", "--declaration", "--outdir", types];
+  await step(["deno", "transpile", ...flags, `${member}/mod.ts`]);
+  Deno.removeSync(join(types, member, "mod.js"));
+  for (const { path } of walkSync(types, { includeDirs: false })) {
+    const pathOf = (specifier: string) => {
+      if (specifier.startsWith(".")) return specifier;
       const source = relative(ROOT, fileURLToPath(import.meta.resolve(specifier)));
-      const up = relative(dirname(target), types);
-      return join(up, source).replaceAll("\\", "/").replace(/\.ts$/, ".js");
-    });
-    Deno.mkdirSync(dirname(target), { recursive: true });
-    Deno.writeTextFileSync(target, text);
+      return join(relative(dirname(path), types), source).replaceAll("\\", "/");
+    };
+    const text = Deno.readTextFileSync(path)
+      .replaceAll(OWN_SPECIFIER, (specifier) => pathOf(specifier).replace(/\.ts$/, ".js"));
+    Deno.writeTextFileSync(path, text);
   }
 }
