@@ -2,7 +2,7 @@
 // A node uses it through `mount`. Faults make it slow, full or failing, and the simulated operator
 // reads and replaces its files directly.
 
-import { basename, dirname } from "node:path/posix";
+import * as posix from "node:path/posix";
 import type { Disk, FileReader, FileWriter, UnnamedFile } from "@raftkv/server";
 import { type DiskWait, vfsWithLatency } from "@raftkv/sim";
 import type { Directory, File, Vfs } from "@raftkv/storage";
@@ -176,6 +176,11 @@ interface MountedDiskOptions {
   readonly scratchFault: () => Promise<ScratchFault["kind"] | null>;
 }
 
+/** Under Windows, a node joins the parts of a path with backslashes. */
+const slashed = (path: string) => path.replaceAll("\\", "/");
+const dirname = (path: string) => posix.dirname(slashed(path));
+const basename = (path: string) => posix.basename(slashed(path));
+
 class MountedDisk implements Disk {
   readonly vfs: Vfs;
   readonly #mount: MountedDiskOptions;
@@ -187,7 +192,7 @@ class MountedDisk implements Disk {
 
   async list(directory: string): Promise<readonly string[] | null> {
     await this.#mount.wait("read");
-    return await (await this.vfs.openDirectory(directory))?.list() ?? null;
+    return await (await this.vfs.openDirectory(slashed(directory)))?.list() ?? null;
   }
 
   async stat(path: string): ReturnType<Disk["stat"]> {
@@ -269,20 +274,20 @@ class MountedDisk implements Disk {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    this.#mount.observer.onNaming(from, to);
+    this.#mount.observer.onNaming(slashed(from), slashed(to));
     await (await this.#directory(dirname(from))).rename(basename(from), basename(to));
-    this.#mount.observer.onNamed(to);
+    this.#mount.observer.onNamed(slashed(to));
   }
 
   async remove(path: string): Promise<void> {
     if (await this.#open(path) === null) return;
     await (await this.#directory(dirname(path))).remove(basename(path));
-    this.#mount.observer.onRemoved(path);
+    this.#mount.observer.onRemoved(slashed(path));
   }
 
   async makeDirectory(path: string): Promise<void> {
     await this.#mount.wait("sync");
-    await this.vfs.createDirectory(path);
+    await this.vfs.createDirectory(slashed(path));
   }
 
   async syncDirectory(path: string): Promise<void> {
@@ -309,7 +314,7 @@ class MountedDisk implements Disk {
   }
 
   async #directory(path: string): Promise<Directory> {
-    const directory = await this.vfs.openDirectory(path);
+    const directory = await this.vfs.openDirectory(slashed(path));
     if (directory === null) throw new Error(`Cannot open "${path}": There is no such directory`);
     return directory;
   }

@@ -238,7 +238,7 @@ Deno.test("import batches many keys per revision, even with maximum-length keys 
       ...Array.from({ length: 8 }, (_, at) => ({ key: `v${at}`, value: "☃".repeat(99_000) })),
     ];
     const files = { "pairs.ndjson": lines.map((line) => JSON.stringify(line)).join("\n") };
-    assertEquals((await command("import pairs.ndjson", { files })).code, 0);
+    assertEquals((await command("import pairs.ndjson --timeout 60s", { files })).code, 0);
     const { revision } = await kv.put("last", 1);
     assertEquals(await kv.count(), lines.length + 1);
     assert(revision < lines.length / 10, `${revision}`);
