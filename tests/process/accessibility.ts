@@ -27,7 +27,7 @@ export async function assertAccessible(page: BrowserPage): Promise<void> {
   assertEquals(await page.evaluate(SIDEWAYS_OVERFLOW), 0, "The page is wider than the screen");
 }
 
-/** Lists the numbers and short words that are broken across lines, or that reach out of their cell. */
+/** Lists the numbers and short words that are broken across lines, or that reach out of their cell or field. */
 const UNREADABLE_TEXTS = `(() => {
   const found = [];
   const texts = document.createTreeWalker(document.querySelector("main"), NodeFilter.SHOW_TEXT);
@@ -42,6 +42,9 @@ const UNREADABLE_TEXTS = `(() => {
       const isOutside = cell && boxes.some(({ left, right }) => left < cell.left - 1 || right > cell.right + 1);
       if (new Set(boxes.map(({ top }) => top)).size > 1 || isOutside) found.push(word);
     }
+  }
+  for (const { value, scrollWidth, clientWidth } of document.querySelectorAll("main [type=number]")) {
+    if (scrollWidth > clientWidth) found.push(value);
   }
   return found;
 })()`;

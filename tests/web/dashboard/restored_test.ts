@@ -25,7 +25,10 @@ Deno.test(
     const kv = site.connect(nodes[0]!);
     const { revision } = await kv.put("config/db", "mysql");
     assertGreater(revision, 1e15);
-    const lock = await kv.lock("nightly", { ttl: 600, holder: "process 7 on web-1" });
+    const lock = await kv.lock("nightly-report-of-all-open-invoices", {
+      ttl: 600,
+      holder: "process 7 on web-1",
+    });
     await using page = await BrowserPage.open(`${nodes[0]!.url}/`);
     const screens = {
       "cluster": /Nodes[^]*Revision/,

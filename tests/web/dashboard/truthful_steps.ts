@@ -23,7 +23,10 @@ export const TRUTHFUL_STEPS: NodeSteps = {
   async "a key that only looks like one of Deno KV needs a confirmation"({ kv, page, show }) {
     await show("keys");
     await page.click("New key");
-    for (const key of ['["users", 5', "[users, 6]", ' ["users", 7]', "[“users”]"]) {
+    const withDatabase = [' deno/default/["users", 1]', 'deno/["users", 1]', "Deno/app/[users]"];
+    for (
+      const key of [...withDatabase, '["users", 5', "[users, 6]", ' ["users", 7]', "[“users”]"]
+    ) {
       await page.fill("Key", key);
       await page.shows("dialog", /not in the notation of Deno KV/);
       assertFalse(await page.evaluate(`document.querySelector("dialog form").checkValidity()`));

@@ -4,6 +4,9 @@ import type { JSX } from "preact";
 import { databaseOf, HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
 import { nameOfKey, tryKeyOfText } from "./names.ts";
 
+/** A bracket at the start or below `deno/`, or one that begins a part with a string or number. */
+const RESEMBLES_DENO_KEY = /^\s*(?:deno\/.*)?\[|\/\s*\[\s*["'“‘\d]/i;
+
 /**
  * Asks for a key, and warns of one that programs of Deno KV would not see. If it only looks like one of
  * theirs, the form needs a confirmation.
@@ -42,10 +45,11 @@ export function KeyField({ label, text, folder, onInput }: {
           <p class="notice warning">{HIDDEN_KEY_WARNING}</p>
         )}
       </div>
-      {stored === text && /^\s*\[/.test(text) && (
+      {stored === text && RESEMBLES_DENO_KEY.test(text) && (
         <label key={text} class="inline notice warning">
           <input type="checkbox" required />
-          This is not in the notation of Deno KV, as in {'["users", 1]'}. Save it as a plain key
+          This is not in the notation of Deno KV, as in{" "}
+          {'deno/app/["users", 1]'}. Save it as a plain key
         </label>
       )}
     </>

@@ -73,7 +73,7 @@ function LeaseRow({ id, onRevoke }: RevokeProps & { readonly id: string }): JSX.
   const [first, ...others] = lease?.keys ?? [];
   return (
     <tr>
-      <th scope="row">{id}</th>
+      <th scope="row" class="whole">{id}</th>
       <td data-title="Keys">
         {first === undefined ? "–" : (
           <a href={hrefOfKey(first)}>

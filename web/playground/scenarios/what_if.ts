@@ -43,7 +43,7 @@ export function nodeStopScenario(json: string, stop: string | null): Scenario {
   return {
     title: stop === null ? "Your cluster" : `What if ${stop} stops?`,
     intro:
-      "This is a model of your cluster: the same members, leader and term, with shortened logs. Nothing here touches the real one.",
+      "This is a model of your cluster: the same members, leader and term, with short logs of made-up writes to x. Nothing here touches the real one.",
     setup: {
       voters: voters.map(({ id }) => id),
       learners: nodes.filter(({ voter }) => !voter).map(({ id }) => id),
