@@ -205,7 +205,8 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   unsupported_encoding: nonRetryableRow(415, "The body is compressed; send it uncompressed."),
   headers_too_large: nonRetryableRow(
     431,
-    "Request line and headers exceed the node's `--header-bytes-max`.",
+    "Request line and headers exceed the node's `--header-bytes-max` " +
+      "(`RAFTKV_HEADER_BYTES_MAX`, or the option `headerBytesMax`).",
   ),
   request_timeout: retryableRow(408, "The complete request was not received in time."),
   overloaded: retryableRow(429, "Too many writes are waiting; this one was not proposed."),
@@ -229,7 +230,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   quota_exceeded: nonRetryableRow(
     507,
     "The store has reached its memory quota; delete keys, revoke leases or raise `--quota-bytes` " +
-      "(the option `quotaBytes`).",
+      "(`RAFTKV_QUOTA_BYTES`, or the option `quotaBytes`).",
   ),
   internal: {
     status: 500,

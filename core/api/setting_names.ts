@@ -27,7 +27,9 @@ export function optionOf(name: string): string {
  * message gives all three if its writer cannot know how the node is configured, as in the remedy of
  * a health finding.
  */
-export function describeFlagEnvAndOption(flag: `--${string}`): string {
+export function describeFlagEnvAndOption(flag: `--${string}`, value?: string): string {
   const name = flag.slice(2);
-  return `${flag} (${variableOf(name)}, or the option ${optionOf(name)})`;
+  return `${value === undefined ? flag : `${flag} ${value}`} (${variableOf(name)}, or the option ${
+    optionOf(name)
+  })`;
 }

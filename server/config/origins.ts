@@ -6,6 +6,7 @@
 // are then the same, and only the name differs from those of the node.
 
 import { ApiError } from "@raftkv/core/api";
+import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names";
 
 /** How far the node trusts the web page that sends a request, going by the page's origin. */
 type OriginTrust =
@@ -95,7 +96,8 @@ export function forbiddenOriginError(origin: string): ApiError {
   if (!isOrigin(origin)) return new ApiError("forbidden_origin");
   return new ApiError(
     "forbidden_origin",
-    `Pages of ${origin} may not use this node: To allow them, start it with --cors-origin ${origin}`,
+    `Pages of ${origin} may not use this node: To allow them, start it with ` +
+      describeFlagEnvAndOption("--cors-origin", origin),
   );
 }
 

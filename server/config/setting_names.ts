@@ -33,12 +33,15 @@ export class SettingNames {
 
   /** Returns the name of a setting for a sentence, or with a value the words that set it. */
   of(id: SettingId, value?: Value): string {
-    return this.quote(value === undefined ? this.sourceOf(id) : this.#assign(id, value));
+    const name = this.sourceOf(id);
+    return this.quote(value === undefined ? name : assignment(name, value));
   }
 
   /** Returns the words that start a node with these settings. */
   startWith(values: Partial<Record<SettingId, Value>>): string {
-    const all = Object.entries(values).map(([id, value]) => this.#assign(id as SettingId, value));
+    const all = Object.entries(values).map(([id, value]) =>
+      assignment(this.#spell(id as SettingId), value)
+    );
     if (this.#style === "flags") return `raftkv serve ${all.join(" ")}`;
     return this.quote(this.#style === "options" ? `{ ${all.join(", ")} }` : all.join(" "));
   }
@@ -53,12 +56,13 @@ export class SettingNames {
     const isFlag = this.#style === "flags" && !SECRET_SETTING_IDS.includes(id);
     return isFlag ? `--${id}` : variableOf(id);
   }
+}
 
-  #assign(id: SettingId, value: Value): string {
-    const name = this.#spell(id);
-    if (this.#style === "options") return `${name}: ${JSON.stringify(value)}`;
-    return `${name}${name.startsWith("--") ? " " : "="}${value === true ? "on" : value}`;
-  }
+/** Returns the words that give a value to a flag, a variable or an option. */
+function assignment(name: string, value: Value): string {
+  const separator = name.startsWith("--") ? " " : name.startsWith("RAFTKV_") ? "=" : null;
+  if (separator === null) return `${name}: ${JSON.stringify(value)}`;
+  return `${name}${separator}${value === true ? "on" : value}`;
 }
 
 /** The names of `raftkv serve`. */

@@ -10,7 +10,7 @@ export function appendToMessage(error: Error, text: string): void {
 export function withMissingPermission(error: unknown): unknown {
   if (!(error instanceof Error && error.cause instanceof Error)) return error;
   const { name, message } = error.cause;
-  if (name === "NotCapable" && !error.message.endsWith(message)) {
+  if (name === "NotCapable" && !error.message.includes(message)) {
     appendToMessage(error, `: ${message}`);
   }
   return error;

@@ -92,9 +92,8 @@ export async function findCandidate(
       openTargets(start.config.backups, start),
       (target) =>
         listTarget(target).catch((cause) => {
-          throw new Error(`Cannot read "${target.location}": ${describeTargetFailure(cause)}`, {
-            cause,
-          });
+          const reason = describeTargetFailure(cause, names.of("backup-dir"));
+          throw new Error(`Cannot read "${target.location}": ${reason}`, { cause });
         }),
     );
     checkNotRestoredBefore(source, { listings, owner, names });
@@ -158,8 +157,9 @@ function checkNotRestoredBefore(
   const again = source.isFile
     ? "rename the file"
     : `name a moment that was not restored before, such as ${source.name}@2100-01-01T00:00:00Z for the latest`;
+  const moment = source.momentMs === null ? "" : `@${new Date(source.momentMs).toISOString()}`;
   throw new RestoreChoiceError(
-    `"${source.name}" was restored before, as the store ${which}, which may have later writes (see raftkv snapshot list). ` +
+    `"${source.name}${moment}" was restored before, as the store ${which}, which may have later writes (see raftkv snapshot list). ` +
       `${remedy}. To go back to the old data, ${again}`,
   );
 }

@@ -11,6 +11,7 @@ import { SECRET_SETTING_IDS } from "../../../server/config/variables.ts";
 import { explainFence } from "../../../server/membership/stop_errors.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { withMissingPermission } from "../../../server/embed/error_messages.ts";
 
 Deno.test("a fenced embedded node's advice names options instead of flags, but keeps the raftkv recover command", () => {
   const self = { id: "n1" as NodeId, url: "http://a.test:1", names: new SettingNames("options") };
@@ -50,7 +51,7 @@ Deno.test("an embedded quota_exceeded error names the quotaBytes option", async 
     for (let at = 0; at < 10; at++) await kv.put(`${at}`, "x".repeat(500_000));
   };
   assertEquals(
-    (await assertRejects(fill, KvError, "the option `quotaBytes`")).code,
+    (await assertRejects(fill, KvError, "`RAFTKV_QUOTA_BYTES`, or the option `quotaBytes`")).code,
     "quota_exceeded",
   );
 });
@@ -84,6 +85,20 @@ Deno.test("each style has its own words for a setting, a value and a start", () 
   assertEquals(SECRET_SETTING_IDS, secrets);
 });
 
+Deno.test("a setting with its value is named as the program has given it", () => {
+  const names = new SettingNames("variables", new Map([["tls-mode", "tlsMode"]]));
+  assertEquals(names.of("tls-mode", "off"), '`tlsMode: "off"`');
+});
+
+Deno.test("an error about a missing permission gives Deno's reason once", () => {
+  const cause = new Deno.errors.NotCapable("Requires read access");
+  for (const text of ["Cannot read", "Cannot read: Requires read access. Correct it"]) {
+    const error = new Error(text, { cause });
+    withMissingPermission(error);
+    assertEquals(error.message.split(cause.message).length, 2);
+  }
+});
+
 Deno.test("a program's own text stays as it is in an error, even if it looks like a flag", async () => {
   using directory = new TemporaryDirectory();
   const secretFile = `${directory.path}/my --data`;
@@ -94,8 +109,8 @@ Deno.test("a program's own text stays as it is in an error, even if it looks lik
 Deno.test("no message of a node's start or log has the flag of a setting in its text", () => {
   const folders = "{auth,backups,config,embed,host,log,membership,monitor,node}";
   const flag = new RegExp(`--(?:${NODE_SETTINGS.map(({ name }) => name).join("|")})\\b`);
-  // Comments and the help may name flags. Only browsers get the error about an origin.
-  const exempt = /^\s*(?:\/[/*]|\*|meaning:)|describeFlagEnvAndOption|Pages of/;
+  // Comments and the help may name flags.
+  const exempt = /^\s*(?:\/[/*]|\*|meaning:)|describeFlagEnvAndOption/;
   const lines = globSync(`server/${folders}/**/*.ts`, { cwd: CHECKOUT })
     .flatMap((path) => Deno.readTextFileSync(`${CHECKOUT}/${path}`).split("\n"));
   assertEquals(lines.filter((line) => flag.test(line) && !exempt.test(line)), []);
