@@ -1,5 +1,5 @@
 # The image holds Deno and RaftKV in one file, but no shell. docs/containers.md tells how to use it.
-FROM denoland/deno:distroless-2.9.11 AS deno
+FROM denoland/deno:distroless-2.9.9 AS deno
 
 FROM deno AS build
 # There is no mkdir, but WORKDIR makes directories: these are for the volumes.

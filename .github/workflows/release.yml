@@ -14,7 +14,7 @@ permissions:
 concurrency: release
 
 env:
-  DENO_VERSION: 2.9.11
+  DENO_VERSION: 2.9.9
   IMAGE: ${{ vars.IMAGE }}
 
 jobs:

@@ -10,7 +10,7 @@ permissions:
   contents: read
 
 env:
-  DENO_VERSION: 2.9.11
+  DENO_VERSION: 2.9.9
 
 jobs:
   test:

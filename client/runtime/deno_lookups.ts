@@ -42,7 +42,7 @@ export class ProbingDnsTracker implements DnsLookupTracker {
     if (IP_OR_LOCALHOST_PATTERN.test(hostname) || this.#pending.has(hostname)) return;
     if (
       this.#timers.nowMs() - (this.#resolvedMs.get(hostname) ?? -Infinity) <
-      SLOW_RESPONSE_THRESHOLD_MS
+        SLOW_RESPONSE_THRESHOLD_MS
     ) return;
     this.#pending.add(hostname);
     // If the lookup cannot run at all, the client has no reason to hold a dial back.

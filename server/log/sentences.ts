@@ -230,8 +230,7 @@ type ClusterEventName =
     | "clocks"
     | "contents"
     | "cluster"
-    | "snapshot"
-  }_${string}`
+    | "snapshot"}_${string}`
   | `${string}_${"majority" | "founders"}`;
 
 function describeClusterEvent(

@@ -110,7 +110,7 @@ export class RemovalCheck {
   ): void {
     if (
       decideWhetherNodeMustStop({ kind: "discovery", own: this.#own, members }).reason !==
-      "needs_confirmation"
+        "needs_confirmation"
     ) {
       return;
     }

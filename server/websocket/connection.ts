@@ -149,7 +149,7 @@ export class Connection {
     // Requests beyond the limits are refused as `overloaded`. Only a flood of frames ends the socket.
     if (
       this.#incoming.waitingUnits >
-      BACKLOG_TO_REQUEST_LIMIT_RATIO * this.#options.limits.requestBytesMax
+        BACKLOG_TO_REQUEST_LIMIT_RATIO * this.#options.limits.requestBytesMax
     ) {
       this.close(1008, "The client sends frames faster than the node can process them");
     }

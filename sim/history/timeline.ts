@@ -24,13 +24,13 @@ export function timelinePage(
 <h1>History of ${history.length} operations</h1>
 ${findings.map(renderFinding).join("\n") || "<p>Nothing is wrong with it.</p>"}
 <p>Time runs from left to right, stretched so that every moment shows. Dashed: outcome unknown. ${
-  left > 0 ? `${left} operations far from the accused ones are left out.` : ""
-}</p>
+    left > 0 ? `${left} operations far from the accused ones are left out.` : ""
+  }</p>
 <div class="lanes" style="width:${places.size * COLUMN_PX}px">
 ${
-  lanes.map(([client, operations]) => renderClientLane(client, { operations, accused, places }))
-    .join("\n")
-}
+    lanes.map(([client, operations]) => renderClientLane(client, { operations, accused, places }))
+      .join("\n")
+  }
 </div>
 </html>
 `;

@@ -142,7 +142,7 @@ function followFrameLengths(
     else if (!isCommit) entryFrames = null;
     if (
       typeof readFrame(bytes, { offsetBytes: end, link: checksumSeedAt(bytes, end, salt) }) !==
-      "string"
+        "string"
     ) {
       return { endBytes: end, entryFrames };
     }
@@ -159,7 +159,7 @@ function nextValidFrameOffset(
     if (plausibleFrameTypeAt(bytes, at) === null) continue;
     if (
       typeof readFrame(bytes, { offsetBytes: at, link: checksumSeedAt(bytes, at, salt) }) !==
-      "string"
+        "string"
     ) {
       return at;
     }

@@ -43,8 +43,8 @@ async function createSecret(): Promise<void> {
   const script = `
     ${start.split("\nkubectl ")[0]}
     install -D -m ${mode} -g ${fsGroup} -t secret ${
-      start.match(/(?<=--from-file=)\S+/g)?.join(" ")
-    }`;
+    start.match(/(?<=--from-file=)\S+/g)?.join(" ")
+  }`;
   await shell(script, volumes);
 }
 

@@ -156,8 +156,8 @@ Deno.test("a TLSSocket that is destroyed right after construction is never garba
     import { setImmediate } from "node:timers/promises";
     import { createSecureContext, TLSSocket } from "node:tls";
     const options = { secureContext: createSecureContext(${
-      JSON.stringify(SERVER)
-    }), isServer: true };
+    JSON.stringify(SERVER)
+  }), isServer: true };
     const open = () => new WeakRef(new TLSSocket(new PassThrough(), options).destroy());
     const sockets = Array.from({ length: 10 }, open);
     for (let round = 0; round < 10; round++) await setImmediate().then(() => gc());

@@ -71,8 +71,8 @@ function candidateSelectionScript(
     case "$place $word" in
       *' --') skip=1; break ;;
       ${
-        valuedFlagCasePatterns(nodes).map((pattern) => pattern.replaceAll(" ", "\\ ")).join("|")
-      }) skip=1 ;;
+    valuedFlagCasePatterns(nodes).map((pattern) => pattern.replaceAll(" ", "\\ ")).join("|")
+  }) skip=1 ;;
       ${nodes.map(({ path }) => shellQuote(path)).join("|")}) place="$place $word" ;;
     esac
   done

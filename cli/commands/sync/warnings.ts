@@ -37,8 +37,8 @@ export function sourceWarnings(
     'PREFIX does not end in "/", ":" or ".", so it is joined to each name without a separator',
     doubled.length > 0 &&
     `${
-      countWithNoun(doubled.length, "key")
-    } would have the prefix twice, as from an export of it: ` +
+        countWithNoun(doubled.length, "key")
+      } would have the prefix twice, as from an export of it: ` +
       formatNameList(doubled),
     unseen.length > 0 &&
     `programs of Deno KV cannot see ${countWithNoun(unseen.length, "key")}: ${

@@ -97,7 +97,7 @@ async function checkClockSkewReports(
   const reportsRightly = (machine: Machine) =>
     members.every((peer) =>
       machine.run?.skewedPeers.has(peer.nodeId!) ===
-      (wrong.includes(machine) !== wrong.includes(peer))
+        (wrong.includes(machine) !== wrong.includes(peer))
     );
   if (await site.world.until(() => members.every(reportsRightly), SKEW_AND_EXPIRY_WAIT_MS)) return;
   const reports = members.map(({ nodeId, run }) =>

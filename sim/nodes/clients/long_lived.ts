@@ -166,8 +166,9 @@ export class LongLivedClients {
     const result = await resultOrFailure(user.client.put(key, 1));
     const strays = site.straysMetBy(user.program.process);
     if (result instanceof Failure) {
-      const askedMs =
-        user.startsMs.findLast((ms) => ms <= write.startMs - STRAY_GONE_DETECTION_MS) ?? 0;
+      const askedMs = user.startsMs.findLast((ms) =>
+        ms <= write.startMs - STRAY_GONE_DETECTION_MS
+      ) ?? 0;
       const seesStray = strays.some(({ seenMs }) => !user.hasBegunAtRealStore || seenMs > askedMs);
       const hasTwoStores = seesStray || sawUnknownStore || user.seesUnknownStore();
       if (result.code === "different_clusters" && hasTwoStores) return;

@@ -109,8 +109,8 @@ async function rollBackAllDisks(job: ProcedureRun): Promise<void> {
     members.forEach((machine, at) => machine.mount(volumes[at]!));
     for (const machine of members) machine.start();
     for (let last = 0; last <= lostRevision;) {
-      last =
-        (await job.retry("a write", () => operator.command((kv) => kv.put("again", 1)))).revision;
+      last = (await job.retry("a write", () =>
+        operator.command((kv) => kv.put("again", 1)))).revision;
     }
     await site.world.sleep(BACKUP_ROTATION_MS);
     const findings = await runHealth(operator, members);

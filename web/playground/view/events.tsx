@@ -22,7 +22,8 @@ export function Events({ player }: { readonly player: Player }): VNode {
         <button
           type="button"
           title="Go back to this event"
-          onClick={() => player.seek(at)}
+          onClick={() =>
+            player.seek(at)}
         >
           {((frames[at]!.atMs - frames[0]!.atMs) / 1_000).toFixed(3)}
         </button>

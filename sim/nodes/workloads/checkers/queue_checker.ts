@@ -117,8 +117,9 @@ export class QueueChecker {
         check.queue(attempts >= DELIVERY_ATTEMPTS, `${message} was given up with attempts left`);
       }
       const pairs = deliveries.slice(1).map((second, at) => ({ first: deliveries[at]!, second }));
-      const repeats =
-        pairs.filter(({ first, second }) => !mayLeaseHaveExpired(first, second)).length;
+      const repeats = pairs.filter(({ first, second }) =>
+        !mayLeaseHaveExpired(first, second)
+      ).length;
       check.queue(
         repeats < (isPoison ? DELIVERY_ATTEMPTS : 1),
         `${message} came twice within its lease`,

@@ -126,12 +126,12 @@ END
 [ -e ${keyFile} ] || openssl genpkey ${KEYS[key]} -out ${keyFile}
 cp ${keyFile} ${name}.key
 ${
-  spec.extensions === null
-    ? `${oldest} ${by < 0 ? "" : `-CA ${by}.crt -CAkey ${by}.key`} -out ${name}.crt`
-    : `${request} -new -out csr
+    spec.extensions === null
+      ? `${oldest} ${by < 0 ? "" : `-CA ${by}.crt -CAkey ${by}.key`} -out ${name}.crt`
+      : `${request} -new -out csr
 openssl ca -config conf -batch -notext -preserveDN -in csr ${issuer} ${DATES[dates]} \
   -md ${digest} ${pss} -extensions extensions -out ${name}.crt`
-}`;
+  }`;
 }
 
 /** Whether the commands succeed in the directory of a chain. */

@@ -24,7 +24,7 @@ export const NPM_CLIENT: string = `npm install "${packed("client")}"`;
 /** All ways that need neither Deno's server nor a container engine. */
 export const WAYS: readonly Way[] = [
   { name: "clone, Deno", lines: [`${CLONE} && cd raftkv`, "deno task cluster"] },
-  { name: "clone, Node", lines: [`${CLONE} && cd raftkv`, "npx --yes deno@2.9.11 task cluster"] },
+  { name: "clone, Node", lines: [`${CLONE} && cd raftkv`, "npx --yes deno@2.9.9 task cluster"] },
   {
     name: "command from a clone",
     lines: [`${CLONE} && cd raftkv`, "deno task install", "raftkv cluster"],
