@@ -37,7 +37,9 @@ function missingBackupFindings(
   if (backups === undefined) {
     // If no other machine can reach the cluster, it is probably a local test that needs no backups.
     if (!nodes.some(({ host }) => host?.isReachable)) return [];
-    const settings = (["--backup-url", "--backup-dir"] as const).map(describeFlagEnvAndOption);
+    const settings = (["--backup-url", "--backup-dir"] as const).map((flag) =>
+      describeFlagEnvAndOption(flag)
+    );
     const remedy = `Start the nodes with ${settings.join(", or ")}.`;
     return [{ ...BACKUP_WARNING_FIELDS, problem: "No member writes scheduled backups.", remedy }];
   }

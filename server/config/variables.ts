@@ -10,12 +10,24 @@ import { closestString } from "@raftkv/core/closest-string";
 
 const PREFIX = "RAFTKV_";
 
-const BUCKET_SECRETS = (["key", "access-key-id", "secret-access-key", "session-token"] as const)
-  .map((name) => `backup-${name}` as const);
-const BUCKET_SECRET_NAMES = BUCKET_SECRETS.flatMap((name) => [name, `${name}-file` as const]);
+const BUCKET_SECRET_NAMES = [
+  "backup-key",
+  "backup-key-file",
+  "backup-access-key-id",
+  "backup-access-key-id-file",
+  "backup-secret-access-key",
+  "backup-secret-access-key-file",
+  "backup-session-token",
+  "backup-session-token-file",
+] as const;
 
 /** The settings with `isSecret`, which have no flag. */
-export const SECRET_SETTING_IDS: readonly string[] = ["secret", "root-token", ...BUCKET_SECRETS];
+export const SECRET_SETTING_IDS: readonly string[] = [
+  "secret",
+  "root-token",
+  ...BUCKET_SECRET_NAMES,
+]
+  .filter((id) => !id.endsWith("-file"));
 
 /** The names of `NODE_SETTINGS`. A test finds one that is missing here. */
 const SETTING_NAMES = [
