@@ -28,8 +28,9 @@ interface LoggingNode {
 /** Returns the sentence that the log shows for a report. */
 export function describeReport(
   report: NodeReport,
-  { node, names = FLAG_NAMES }: LoggingNode,
+  logger: LoggingNode,
 ): string {
+  const { node, names = FLAG_NAMES } = logger;
   switch (report.event) {
     case "started":
       return describeStart(report);

@@ -17,7 +17,7 @@ export interface Upgrade extends Releases {
 }
 
 const CA = "pki/ca.crt";
-const SERVED = "This node has served without certificates from its secret";
+const SERVED = "this node, which last ran without them";
 const NO_MODE = "/^RAFTKV_TLS_MODE=/d";
 
 const { story, oldClient, ...releases }: Upgrade = JSON.parse(Deno.args[0] ?? "");

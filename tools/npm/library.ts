@@ -52,7 +52,7 @@ async function writeTypes(member: string, types: string): Promise<void> {
   const flags = ["--quiet", "--declaration", "--outdir", types];
   await step(["deno", "transpile", ...flags, `${member}/mod.ts`]);
   Deno.removeSync(join(types, member, "mod.js"));
-  for (const { path } of walkSync(types, { includeDirs: false })) {
+  for (const { path } of walkSync(types, { includeDirs: false, includeSymlinks: false })) {
     const pathOf = (specifier: string) => {
       if (specifier.startsWith(".")) return specifier;
       const source = relative(ROOT, fileURLToPath(import.meta.resolve(specifier)));

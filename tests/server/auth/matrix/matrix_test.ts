@@ -89,7 +89,7 @@ async function namesAtNode(
       if (output.includes("HTTP/1.1 ")) {
         assertMatch(output, session.includes("_in") ? /^Reused,/m : /^New,/m);
       }
-      const message = /--tls-ca\. (.*)\.","retryable/.exec(output)?.[1];
+      const message = /tlsCa\)\. (.*)\.","retryable/.exec(output)?.[1];
       assertEquals(message !== undefined, output.includes("HTTP/1.1 401"), output);
       if (message !== undefined) assertMatch(JSON.parse(`"${message}"`), reason!);
       names.push(/HTTP\/1.1 200[^<]*<([^>]*)>/.exec(output)?.[1] ?? "refused");
