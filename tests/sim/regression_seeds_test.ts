@@ -16,13 +16,14 @@ const SEEDS: readonly (readonly [SimulatorName, readonly number[]])[] = [
   ["liveness", [1364140, 8700002, 8700004, 9100220, 9200081, 10500094]],
 ];
 
+// Each seed is a test, so that the gate's limit for a hang applies to one run.
 for (const [simulator, seeds] of SEEDS) {
-  Deno.test(
-    `[system] the regression seeds of the simulator "${simulator}" break no invariant`,
-    // A run of whole nodes takes about ten times as long. The gate runs other seeds of them.
-    simulator === "replicas" ? slow : needs(BEFORE_RELEASE),
-    async () => {
-      for (const seed of seeds) await checkSeed(simulator, seed);
-    },
-  );
+  for (const seed of seeds) {
+    Deno.test(
+      `[system] the regression seed ${seed} of the simulator "${simulator}" breaks no invariant`,
+      // A run of whole nodes takes about ten times as long. The gate runs other seeds of them.
+      simulator === "replicas" ? slow : needs(BEFORE_RELEASE),
+      async () => void await checkSeed(simulator, seed),
+    );
+  }
 }
