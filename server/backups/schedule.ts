@@ -19,9 +19,11 @@ import { summarizeOtherStoresBackups } from "./other_stores.ts";
 import { type RetainingNode, Retention } from "./retention.ts";
 import { StoredLog } from "./stored_log.ts";
 import { BackupKeyError, type BackupTarget, describeTargetFailure } from "./target.ts";
+import type { SettingNames } from "../config/setting_names.ts";
 
 /** The node whose backups a target keeps. */
 export interface BackedUpNode extends LogSource, RetainingNode {
+  readonly names: SettingNames;
   readonly intervalMs: number;
   readonly service: Pick<ServingNode, "nodeId" | "members">;
   readonly admin: Pick<AdminService, "capture">;
@@ -369,7 +371,8 @@ export class ScheduledBackups {
   /** Records the outcome of an attempt, and reports a failure unless that is known. */
   #record(work: "schedule" | "log", failure: { readonly error: unknown } | null): void {
     if (failure === null) return void (this.#failures[work] = null);
-    const reason = `${describeTargetFailure(failure.error)}, in "${this.#options.target.location}"`;
+    const { names, target } = this.#options;
+    const reason = `${describeTargetFailure(failure.error, names)}, in "${target.location}"`;
     const isKnown = Object.values(this.#failures).some((known) => known?.reason === reason);
     this.#failures[work] = { reason, lacksKey: failure.error instanceof BackupKeyError };
     if (!isKnown) this.#options.onEvent({ kind: "backup_failed", reason });

@@ -3,7 +3,7 @@
 
 import { join } from "node:path";
 import { errorMessageOf } from "@raftkv/core";
-import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names";
+import type { SettingNames } from "../config/setting_names.ts";
 
 /** The top of a target, or its folder of log pieces. */
 export type Folder = "" | "log/";
@@ -81,19 +81,12 @@ export function pathIn(location: string, name: string): string {
   return location.startsWith("s3://") ? `${location}/${name}` : join(location, name);
 }
 
-/**
- * Returns why a call of a target has failed, in words that are the same for each attempt.
- *
- * @param setting The name of the backup directory's setting.
- */
-export function describeTargetFailure(
-  error: unknown,
-  setting: string = describeFlagEnvAndOption("--backup-dir"),
-): string {
+/** Returns why a call of a target has failed, in words that are the same for each attempt. */
+export function describeTargetFailure(error: unknown, names: SettingNames): string {
   // On Windows, only the name of the error shows this cause.
   const isFile = error instanceof Error &&
     (error.name === "NotADirectory" || "code" in error && error.code === "ENOTDIR");
-  if (isFile) return `Not a directory: ${setting} names a file, or a path below one`;
+  if (isFile) return `Not a directory: ${names.of("backup-dir")} names a file, or a path below one`;
   // Deno appends the system call and the path.
   return errorMessageOf(error).split(/: \w+ '/)[0]!;
 }

@@ -16,6 +16,7 @@ export function createScheduledBackups<Result>(
   const dateMs = () => ownDateUnlessOutvotedMs(replica, host.clock);
   return new NodeBackups({
     ...config.backups,
+    names: config.names,
     host,
     clusterId,
     service,

@@ -87,6 +87,7 @@ async function prepareQueue(cluster: Cluster): Promise<Record<string, string>> {
     schedule: "@daily UTC",
     throughMs: 0,
   });
+  await kv.resumeQueue();
   await drain(kv);
   await failAll(kv, ["job"]);
   const { messages } = await readFailedMessagePage(queueStoreOf(client), "default", { limit: 1 });

@@ -54,7 +54,7 @@ async function findRefusal(start: StartContext): Promise<Error | null> {
       start.signal.throwIfAborted();
       return new Error(
         `Cannot begin an empty store, since "${target.location}" may hold the backups of another: ` +
-          `${describeTargetFailure(cause, names.of(setting))}. Correct ${
+          `${describeTargetFailure(cause, names)}. Correct ${
             names.of(setting)
           }, or remove it to begin without it`,
         { cause },

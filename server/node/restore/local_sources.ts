@@ -92,7 +92,7 @@ export async function findCandidate(
       openTargets(start.config.backups, start),
       (target) =>
         listTarget(target).catch((cause) => {
-          const reason = describeTargetFailure(cause, names.of("backup-dir"));
+          const reason = describeTargetFailure(cause, names);
           throw new Error(`Cannot read "${target.location}": ${reason}`, { cause });
         }),
     );

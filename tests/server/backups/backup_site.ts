@@ -22,6 +22,7 @@ import type { StoreView } from "../../../server/service/services.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { Log } from "../../core/kv/apply.ts";
 import { ManualClock } from "../../support/host.ts";
+import { FLAG_NAMES } from "../../../server/config/setting_names.ts";
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
@@ -104,6 +105,7 @@ export class BackupSite extends TemporaryDirectory {
     };
     return {
       host: { ...systemHost, clock, disk },
+      names: FLAG_NAMES,
       directory,
       intervalMs: HOUR_MS,
       keep: 3,

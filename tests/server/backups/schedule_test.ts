@@ -88,7 +88,7 @@ Deno.test("if --backup-dir is a regular file, the backup fails with an error nam
   Deno.writeTextFileSync(site.directory, "mine");
   const backups = site.start();
   assertEquals(await backups.maybeSave(), false);
-  assertStringIncludes(backups.state.failure ?? "", "the option backupDir) names a file");
+  assertStringIncludes(backups.state.failure ?? "", "--backup-dir names a file");
   assertEquals(Deno.readTextFileSync(site.directory), "mine");
 });
 
