@@ -25,6 +25,8 @@
 // - A node may refuse a stale read after a crash or an I/O error, after a stop with a full disk, on
 //   a directory that was ever corrupted, or while its machine has a fault. It may lack its last
 //   state.
+// - A node refuses it while its log ends with changes of tokens that it does not know to be committed.
+//   It cannot tell a clean stop from a crash, before which it may have applied them.
 // - A crash may lose the revisions of the last 1.5 seconds (`../site/past_state.ts`).
 
 import type { Machine } from "../site/machine.ts";
@@ -167,7 +169,7 @@ async function checkStaleReadAfterRestart(
   const { site, destination } = request;
   const checkRevision = createNoRevisionRollbackCheck(request);
   const isOwed = destination?.machine.past.mustServeStaleReads === true &&
-    destination.machine.isHealthy;
+    destination.machine.isHealthy && !mayHaveRevokedTokens(destination.run);
   const code = await response.then(
     () => null,
     (error) => isRequestFailure(error) ? error.code : "",
@@ -183,6 +185,11 @@ async function checkStaleReadAfterRestart(
   }
   checkRevision((await response).revision);
   return response;
+}
+
+function mayHaveRevokedTokens({ node }: NodeRun): boolean {
+  const { lastIndex, commitIndex } = node!.service.status();
+  return lastIndex > commitIndex && node!.service.guard.hasPendingAuthChanges;
 }
 
 /** Returns a function that fails if a revision is older than the caller's node may show (I57). */
