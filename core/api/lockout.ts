@@ -1,7 +1,6 @@
 // Predicts whether a change of tokens or roles leaves nobody who can manage access.
 
 import type { AuthAnswer, RoleJson, TokenJson } from "./json.ts";
-import { describeFlagEnvAndOption } from "./setting_names.ts";
 
 /** The tokens and roles of a store. */
 export interface TokensAndRoles {
@@ -15,7 +14,7 @@ export interface TokensAndRoles {
 export const LOCKOUT_WARNING: string =
   "No other token can manage tokens and roles tomorrow. So this locks everybody out of that, unless " +
   "a node has a root token in its settings. To get back in, you must restart a node with " +
-  `${describeFlagEnvAndOption("--root-token-file")}.`;
+  "--root-token-file (RAFTKV_ROOT_TOKEN_FILE, or the option rootTokenFile).";
 
 /**
  * Whether a change takes the right `tokens` from a token, and leaves none with it that can still sign in
