@@ -12,6 +12,8 @@ const MEMORY_FULLNESS_BY_EVENT = {
   memory_full: "full",
 } as const;
 
+const ERROR_LEADS = { internal_error: "continues after an internal error", failed: "failed" };
+
 const MISSING_PROTECTION_WARNINGS = {
   tokens:
     "anyone who can reach this port has full access; to enable authentication, run: raftkv auth enable",
@@ -28,9 +30,8 @@ interface LoggingNode {
 /** Returns the sentence that the log shows for a report. */
 export function describeReport(
   report: NodeReport,
-  logger: LoggingNode,
+  { node, names = FLAG_NAMES }: LoggingNode,
 ): string {
-  const { node, names = FLAG_NAMES } = logger;
   switch (report.event) {
     case "started":
       return describeStart(report);
@@ -91,9 +92,8 @@ export function describeReport(
     case "slow_read_ended":
       return `ended a slow read to stay within its memory: ${report.reason}`;
     case "internal_error":
-      return `continues after an internal error: ${report.message}`;
     case "failed":
-      return `failed: ${report.message}`;
+      return `${ERROR_LEADS[report.event]}: ${report.message}`;
     case "stopped":
       return "stopped";
   }

@@ -25,7 +25,7 @@ Deno.test(
     const { token } = await kv.auth.createToken("script", { roles: ["reader"] });
     const statuses = [undefined, ROOT_TOKEN, token].map((each) => statusOf(`${url}/v1/kv`, each));
     assertEquals(await Promise.all(statuses), [401, 401, 200]);
-    assertMatch(await (await fetch(`${url}/v1/kv`)).text(), /unless it has allowUnauthenticated/);
+    assertMatch(await (await fetch(`${url}/v1/kv`)).text(), /unless it has `allowUnauthenticated`/);
   },
 );
 
