@@ -40,15 +40,10 @@ for (let round = 0; round < ROUNDS; round++) {
 const [idleMs, busyMs] = [alone, beside].map((all) =>
   [0.5, 0.9].map((share) => quantile(all.toSorted((a, b) => a - b), share))
 ) as [number[], number[]];
-console.log(
-  markdownOf(
-    ["Fast queue", "Unit", "Median", "90th percentile"],
-    [
-      ["Alone", "ms", ...idleMs.map(figure)],
-      [`Beside ${BACKLOG.toLocaleString("en")} slow jobs`, "ms", ...busyMs.map(figure)],
-    ],
-  ),
-);
+console.log(markdownOf(["Fast queue", "Unit", "Median", "90th percentile"], [
+  ["Alone", "ms", ...idleMs.map(figure)],
+  [`Beside ${BACKLOG.toLocaleString("en")} slow jobs`, "ms", ...busyMs.map(figure)],
+]));
 if (busyMs[0]! > 2 * idleMs[0]!) Deno.exitCode = 1;
 
 async function latenciesMsOf(kv: EmbeddedDenoKv): Promise<number[]> {

@@ -91,10 +91,8 @@ function legalLoads(op: string, legal: Case): Load[] {
     isOnce,
     prepare: (store) =>
       Promise.all(
-        times(
-          isOnce ? CLIENTS : 1,
-          async () => senderOf(typeof fields === "function" ? await fields(store) : fields),
-        ),
+        times(isOnce ? CLIENTS : 1, async () =>
+          senderOf(typeof fields === "function" ? await fields(store) : fields)),
       ),
   }));
 }

@@ -194,10 +194,9 @@ export class KvConnectClient implements AsyncDisposable {
     return await this.#limit("reads", { ...queueing, timeoutMs }, async (timeoutMs) => {
       const isSmall = message.length <= WEBSOCKET_REQUEST_BYTES_MAX &&
         this.timers.nowMs() - this.#largeReadMs >= HTTP_AFTER_LARGE_READ_MS;
-      const output = await this.#requester.read(
-        { ...call, isSmall, check: isOutput },
-        { timeoutMs },
-      );
+      const output = await this.#requester.read({ ...call, isSmall, check: isOutput }, {
+        timeoutMs,
+      });
       if (isBytes(output) && output.length > WEBSOCKET_REQUEST_BYTES_MAX) {
         this.#largeReadMs = this.timers.nowMs();
       }
@@ -339,10 +338,10 @@ export class KvConnectClient implements AsyncDisposable {
       let endpoint = "";
       const onServed = (url: string) => endpoint = url;
       const send = (timeoutMs: number) =>
-        this.#watchRequesterOn(fetch, keepsAll).read(
-          { ...callOf(), onServed },
-          { signal, timeoutMs },
-        );
+        this.#watchRequesterOn(fetch, keepsAll).read({ ...callOf(), onServed }, {
+          signal,
+          timeoutMs,
+        });
       const limit = { timeoutMs: hasBegun ? Infinity : this.#timeoutMs, signal };
       const body = await this.#limiters.watches.run(limit, send).catch((error) => {
         const isTransient = hasBegun && error instanceof KvError && error.retryable;

@@ -49,11 +49,10 @@ export class HeldLockOrLeadership {
     this.#lease = store.leaseContext(place.term);
     const renew = (options: RequestOptions) =>
       Promise.all([this.#lease.renew(options), this.#read(options)]);
-    this.#keepAlive = new KeepAlive(
-      place.term,
-      { ...this.#lease, renew },
-      { expiresLocally: true, errorOf: (kind) => new ClaimLostError(place.what, kind) },
-    );
+    this.#keepAlive = new KeepAlive(place.term, { ...this.#lease, renew }, {
+      expiresLocally: true,
+      errorOf: (kind) => new ClaimLostError(place.what, kind),
+    });
     const { signal } = this.#keepAlive;
     if (signal.aborted) return;
     const cancel = store.timers.after(WATCH_DELAY_MS, () => this.#watch());

@@ -17,16 +17,12 @@ export class CustomMachineNodeGuard extends Guard {
   constructor(credentials: Credentials, dateMs: () => number) {
     const auth = new AuthTable();
     auth.isEnabled = true;
-    super(
-      { auth, leaseKeys: () => [] },
-      {
-        hasRootToken: credentials.hasRootToken,
-        get builtInByHash() {
-          return builtInCredentialsWithSecrets(credentials);
-        },
+    super({ auth, leaseKeys: () => [] }, {
+      hasRootToken: credentials.hasRootToken,
+      get builtInByHash() {
+        return builtInCredentialsWithSecrets(credentials);
       },
-      { dateMs },
-    );
+    }, { dateMs });
     this.#credentials = credentials;
   }
 

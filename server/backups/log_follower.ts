@@ -227,21 +227,18 @@ export class LogFollower {
     const terms = history?.terms ?? [];
     const start = terms.find(({ term }) => term === entry.term);
     if (start === undefined || previous.index + 1 < start.index) return null;
-    const name = pieceNameOf(
-      {
-        clusterId,
-        storeId,
-        index: entry.index,
-        epoch: epochOf(start),
-        timeMs: Math.max(0, Math.round(entry.timeMs + (entry.term === this.#term ? skewMs() : 0))),
-        revision: Math.min(
-          present.revision,
-          entry.index < last.index ? previous.revision + 1 : Infinity,
-        ),
-        sizeBytes: chunks.reduce((sum, { length }) => sum + length, 0),
-      },
-      { previous, nonce: host.randomBytes(4).toHex() },
-    );
+    const name = pieceNameOf({
+      clusterId,
+      storeId,
+      index: entry.index,
+      epoch: epochOf(start),
+      timeMs: Math.max(0, Math.round(entry.timeMs + (entry.term === this.#term ? skewMs() : 0))),
+      revision: Math.min(
+        present.revision,
+        entry.index < last.index ? previous.revision + 1 : Infinity,
+      ),
+      sizeBytes: chunks.reduce((sum, { length }) => sum + length, 0),
+    }, { previous, nonce: host.randomBytes(4).toHex() });
     return await this.#sink.putPiece(name, chunks);
   }
 

@@ -17,11 +17,9 @@ export function authAndHealthMethods(
   /** Waits until the node has applied the latest change of tokens and settings. */
   const catchUp = ({ timeoutMs }: Call) =>
     new Promise((resolve, reject) =>
-      service.readThen(
-        { consistency: "linearizable" },
-        { timeoutMs: Math.min(timeoutMs ?? Infinity, TIMEOUT_MS_DEFAULT) },
-        { resolve, reject },
-      )
+      service.readThen({ consistency: "linearizable" }, {
+        timeoutMs: Math.min(timeoutMs ?? Infinity, TIMEOUT_MS_DEFAULT),
+      }, { resolve, reject })
     ).then(() => guard.pendingAuth = null);
 
   return {

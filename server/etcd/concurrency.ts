@@ -252,15 +252,11 @@ class ContenderQueue {
    */
   async #leave(own: KeyRange, modRevision: number): Promise<void> {
     const { caller, signal } = this.#call;
-    await commitTxn(
-      this.#store,
-      {
-        compares: [{ ...own, target: "mod", relation: "=", operand: modRevision }],
-        operations: [deletionOf(own)],
-        otherwise: [],
-      },
-      { caller, signal, timeoutMs: null, requiresLeader: false },
-    ).catch(() => {});
+    await commitTxn(this.#store, {
+      compares: [{ ...own, target: "mod", relation: "=", operand: modRevision }],
+      operations: [deletionOf(own)],
+      otherwise: [],
+    }, { caller, signal, timeoutMs: null, requiresLeader: false }).catch(() => {});
   }
 
   /** Yields each leader, and each value that it proclaims. */

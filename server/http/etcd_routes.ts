@@ -290,27 +290,24 @@ function jsonLineStream(
     chunks = chunksOfOneJsonLine(c, { type, message: value, call });
     return nextChunk();
   };
-  return new ReadableStream(
-    {
-      pull: async (controller) => {
-        let isLast = false;
-        const chunk = await nextChunk().catch((thrown) => {
-          isLast = true;
-          return errorLineOf(errorOf(thrown));
-        });
-        if (isCanceled) return;
-        if (chunk !== null) controller.enqueue(chunk);
-        if (chunk !== null && !isLast) return;
-        controller.close();
-        call.end(ETCD_ERRORS.canceled);
-      },
-      cancel: () => {
-        isCanceled = true;
-        call.end(ETCD_ERRORS.canceled);
-      },
+  return new ReadableStream({
+    pull: async (controller) => {
+      let isLast = false;
+      const chunk = await nextChunk().catch((thrown) => {
+        isLast = true;
+        return errorLineOf(errorOf(thrown));
+      });
+      if (isCanceled) return;
+      if (chunk !== null) controller.enqueue(chunk);
+      if (chunk !== null && !isLast) return;
+      controller.close();
+      call.end(ETCD_ERRORS.canceled);
     },
-    { highWaterMark: 0 },
-  );
+    cancel: () => {
+      isCanceled = true;
+      call.end(ETCD_ERRORS.canceled);
+    },
+  }, { highWaterMark: 0 });
 }
 
 /**

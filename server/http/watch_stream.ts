@@ -78,33 +78,30 @@ function watchStream(
   const close = () => void (session.close() && service.monitor.streamedWatches--);
   const bookmark = (revision: number, leaderId?: string) =>
     encode(bookmarkJson(revision, leaderId), { type: "bookmark", revision });
-  return new ReadableStream<Uint8Array>(
-    {
-      start(controller) {
-        // The client learns at once that the watch has begun, and from which revision on, unless that
-        // bookmark would name a revision that the node has not reached.
-        if (next - 1 <= service.events.revision) controller.enqueue(bookmark(next - 1));
-      },
-      async pull(controller) {
-        let notice = await session.next(bookmarkMs);
-        for (; notice.kind === "idle"; notice = await session.next(bookmarkMs)) {
-          const leaderId = service.servingLeaderId;
-          if (leaderId === null || session.isEnded) break;
-          const told = session.revisionOf(watch);
-          if (told <= service.events.revision) return controller.enqueue(bookmark(told, leaderId));
-        }
-        if (session.isClosed) return;
-        if (notice.kind === "events") return controller.enqueue(notice.messages[0]!);
-        if (notice.kind === "denied" || notice.kind === "compacted") {
-          controller.enqueue(encode(watchEndJson(notice, service.events), { type: notice.kind }));
-        }
-        controller.close();
-        close();
-      },
-      cancel: close,
+  return new ReadableStream<Uint8Array>({
+    start(controller) {
+      // The client learns at once that the watch has begun, and from which revision on, unless that
+      // bookmark would name a revision that the node has not reached.
+      if (next - 1 <= service.events.revision) controller.enqueue(bookmark(next - 1));
     },
-    { highWaterMark: 0 },
-  );
+    async pull(controller) {
+      let notice = await session.next(bookmarkMs);
+      for (; notice.kind === "idle"; notice = await session.next(bookmarkMs)) {
+        const leaderId = service.servingLeaderId;
+        if (leaderId === null || session.isEnded) break;
+        const told = session.revisionOf(watch);
+        if (told <= service.events.revision) return controller.enqueue(bookmark(told, leaderId));
+      }
+      if (session.isClosed) return;
+      if (notice.kind === "events") return controller.enqueue(notice.messages[0]!);
+      if (notice.kind === "denied" || notice.kind === "compacted") {
+        controller.enqueue(encode(watchEndJson(notice, service.events), { type: notice.kind }));
+      }
+      controller.close();
+      close();
+    },
+    cancel: close,
+  }, { highWaterMark: 0 });
 }
 
 /**

@@ -116,10 +116,10 @@ export function denoKvOperations(
       },
     };
   };
-  return [
-    { ...SNAPSHOT_READ_SCHEMA, parseCall: parseRead },
-    { ...ATOMIC_WRITE_SCHEMA, parseCall: parseWrite },
-  ];
+  return [{ ...SNAPSHOT_READ_SCHEMA, parseCall: parseRead }, {
+    ...ATOMIC_WRITE_SCHEMA,
+    parseCall: parseWrite,
+  }];
 }
 
 /** Returns the function that opens the watches of Deno KV on a WebSocket. */

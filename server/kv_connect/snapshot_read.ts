@@ -242,11 +242,9 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
       const values: KvEntry[] = [];
       for (const found of records[at]!) {
         if (typeof found === "number") yield found;
-        else {
-          values.push(
+        else {values.push(
             this.#storedEntryOf(found, wanted) ?? (yield* this.#entryOf(found, wanted)),
-          );
-        }
+          );}
       }
       ranges.push(wanted.asked.countOnly === true ? yield* this.#countOf(wanted) : { values });
     }

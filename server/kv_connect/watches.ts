@@ -75,27 +75,24 @@ export async function openWatch(
 /** Returns the body of a watch over HTTP, in which each message follows its length. */
 export function watchBodyOf(watch: KeysWatch): ReadableStream<Uint8Array> {
   let isCancelled = false;
-  return new ReadableStream(
-    {
-      async pull(controller) {
-        const parts = await watch.next();
-        if (isCancelled) return;
-        if (parts === null) return controller.close();
-        const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
-        const length = Buffer.alloc(4);
-        length.writeUInt32LE(sizeBytes);
-        const frame = [length, ...parts];
-        for (const part of sizeBytes > JOINED_FRAME_BYTES_MAX ? frame : [Buffer.concat(frame)]) {
-          controller.enqueue(part);
-        }
-      },
-      cancel() {
-        isCancelled = true;
-        watch.close();
-      },
+  return new ReadableStream({
+    async pull(controller) {
+      const parts = await watch.next();
+      if (isCancelled) return;
+      if (parts === null) return controller.close();
+      const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+      const length = Buffer.alloc(4);
+      length.writeUInt32LE(sizeBytes);
+      const frame = [length, ...parts];
+      for (const part of sizeBytes > JOINED_FRAME_BYTES_MAX ? frame : [Buffer.concat(frame)]) {
+        controller.enqueue(part);
+      }
     },
-    { highWaterMark: 0 },
-  );
+    cancel() {
+      isCancelled = true;
+      watch.close();
+    },
+  }, { highWaterMark: 0 });
 }
 
 function* encodeKeyState(key: Key, tuple: string, call: DatabaseCall): Steps<Uint8Array> {

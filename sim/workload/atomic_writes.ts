@@ -66,10 +66,10 @@ export function sendRandomAtomicWrite(client: KvClient): void {
   const count = sizes.upTo(random() < 0.3 ? REQUEST_MAX.mutations : 6, 6);
   // A large write contains only sets. Among hundreds of mixed mutations, one would always be
   // invalid, and the store would refuse the whole write.
-  const mutations = count > 12 ? randomSetMutations(client, { count, expireAtMs }) : Array.from(
-    { length: count },
-    () => client.oneOf(WEIGHTED_MUTATION_GENERATORS)(client, expireAtMs),
-  );
+  const mutations = count > 12
+    ? randomSetMutations(client, { count, expireAtMs })
+    : Array.from({ length: count }, () =>
+      client.oneOf(WEIGHTED_MUTATION_GENERATORS)(client, expireAtMs));
   while (atomicWriteBytes({ checks, mutations }) > LIMITS.requestBytesMax) mutations.pop();
   client.write({ checks, mutations });
 }

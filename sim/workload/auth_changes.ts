@@ -89,15 +89,12 @@ const WEIGHTED_CHANGE_GENERATORS = [
 /** Sends a random change. If it creates a token, all clients may use that token afterwards. */
 export function changeAuth(client: KvClient): void {
   const change = client.oneOf(WEIGHTED_CHANGE_GENERATORS)(client);
-  client.ask(
-    { kind: "auth", change },
-    {
-      onEnd: (answer) => {
-        if (answer?.kind !== "applied" || answer.result.kind !== "committed") return;
-        if (change.kind === "create_token") client.sharedState.credentials.push(change.token.hash);
-      },
+  client.ask({ kind: "auth", change }, {
+    onEnd: (answer) => {
+      if (answer?.kind !== "applied" || answer.result.kind !== "committed") return;
+      if (change.kind === "create_token") client.sharedState.credentials.push(change.token.hash);
     },
-  );
+  });
 }
 
 function randomRolePrefixes({ random, sizes }: KvClient): Key[] {

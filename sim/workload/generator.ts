@@ -74,10 +74,10 @@ export const ACTIONS: Readonly<
   lease_revoke: [{ weight: 1, happen: revokeLease }],
   compact: [{ weight: 1.5, happen: compact }],
   open_session: [{ weight: 1, happen: (client) => client.openSession() }],
-  atomic_write: [
-    { weight: 30, happen: sendRandomAtomicWrite },
-    { weight: 10, happen: sendExpiringWrite },
-  ],
+  atomic_write: [{ weight: 30, happen: sendRandomAtomicWrite }, {
+    weight: 10,
+    happen: sendExpiringWrite,
+  }],
   auth: [{ weight: 20, happen: changeAuth }],
   etcd_txn: [{ weight: 40, happen: sendRandomEtcdTxn }, { weight: 4, happen: sendLargeEtcdPut }],
   etcd_lease_grant: [{ weight: 3, happen: grantEtcdLease }],
@@ -184,10 +184,9 @@ function readPast(client: KvClient): void {
   const { sharedState, random } = client;
   const revision = Math.max(1, sharedState.revision - Math.floor(random() * random() * 200));
   const range = { ...randomPrefixRange(random), limit: 1_000 };
-  client.ask(
-    { kind: "read", ...range, revision, isLinearizable: true },
-    { onEnd: (answer) => answer === null || client.marks.hit("the past was read") },
-  );
+  client.ask({ kind: "read", ...range, revision, isLinearizable: true }, {
+    onEnd: (answer) => answer === null || client.marks.hit("the past was read"),
+  });
 }
 
 function put(client: KvClient, key: Key = randomHotOrColdKey(client.random)): Operation {
@@ -319,15 +318,12 @@ function compact(client: KvClient): void {
   const { sharedState, random } = client;
   const revision = sharedState.revision + 5 - Math.floor(random() * 45);
   if (revision <= 1) return;
-  client.ask(
-    { kind: "compact", revision },
-    {
-      onEnd: (answer) => {
-        if (answer?.kind !== "applied" || answer.result.kind !== "compacted") return;
-        client.marks.hit("the past was compacted by hand");
-      },
+  client.ask({ kind: "compact", revision }, {
+    onEnd: (answer) => {
+      if (answer?.kind !== "applied" || answer.result.kind !== "compacted") return;
+      client.marks.hit("the past was compacted by hand");
     },
-  );
+  });
 }
 
 /** Returns the range and the first revision of a new watch. */

@@ -216,16 +216,13 @@ export class KvClient {
    * Opens a client session, which lets the store recognize retries and apply each write only once.
    */
   openSession(): void {
-    this.ask(
-      { kind: "open_session" },
-      {
-        onEnd: (answer) => {
-          if (answer?.kind !== "applied" || answer.result.kind !== "session_opened") return;
-          this.#session = answer.result.session;
-          this.#sequence = 0;
-        },
+    this.ask({ kind: "open_session" }, {
+      onEnd: (answer) => {
+        if (answer?.kind !== "applied" || answer.result.kind !== "session_opened") return;
+        this.#session = answer.result.session;
+        this.#sequence = 0;
       },
-    );
+    });
   }
 
   /** Returns a random caller: root or a recent token, and rarely no credential. */

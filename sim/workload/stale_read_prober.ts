@@ -79,11 +79,9 @@ export class StaleReadProber {
   #write(node: Node): void {
     const value = keyToBytes(keyOf(`skeptic.${++this.#values}`));
     const put = { kind: "put", key: KEY, value, encoding: "text" } as const;
-    this.#ask(
-      node,
-      { kind: "commit", operations: [put] },
-      { onEnd: (answer) => answer?.kind === "applied" && this.#readAtOtherNodes(node) },
-    );
+    this.#ask(node, { kind: "commit", operations: [put] }, {
+      onEnd: (answer) => answer?.kind === "applied" && this.#readAtOtherNodes(node),
+    });
   }
 
   #readAtOtherNodes(writer: Node): void {

@@ -36,11 +36,10 @@ export async function peekAtLog<Result>(
     result = { value: await read(log) };
     throw new Error("The log was only to be read");
   };
-  const failure = await openStoreInLockedDirectory(
-    directory,
-    { release() {} },
-    { ...identity, check },
-  )
+  const failure = await openStoreInLockedDirectory(directory, { release() {} }, {
+    ...identity,
+    check,
+  })
     .then((store) => store.close(), (error) => error);
   if (result === undefined) throw failure;
   return result.value;

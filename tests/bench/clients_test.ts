@@ -28,10 +28,11 @@ Deno.test(
     const [directory, caFile] = [site.files.path, site.path("ca.crt")];
     await buildCaller(directory);
     const nodes = [await site.start({ ...site.tls, ...site.closed })];
-    await using caller = new CallerProcess(
-      { name: "RaftKV", nodes },
-      { command: ["node"], directory, caFile },
-    );
+    await using caller = new CallerProcess({ name: "RaftKV", nodes }, {
+      command: ["node"],
+      directory,
+      caFile,
+    });
     await assertRejects(() => caller.run("put,100,2,0.01"), Error, "unauthenticated");
   },
 );

@@ -38,16 +38,11 @@ Deno.test(
   async () => {
     await using site = new InProcessCluster();
     const shapes = SHAPES.slice(-2).map((shape) => ({ ...shape, warmUpRequests: 1 }));
-    const rows = await Array.fromAsync(
-      applicationRows(
-        {
-          starts: [startRaftKv, startEtcd].map((start) => () => start({ ...APPLICATIONS, site })),
-          scale: { rounds: 1, seconds: 0.1, kills: 0, memory: 0, idle: 0, imported: 0, keys: 0 },
-          onStep: () => {},
-        },
-        { tls: { ca: site.read("ca.crt") }, shapes },
-      ),
-    );
+    const rows = await Array.fromAsync(applicationRows({
+      starts: [startRaftKv, startEtcd].map((start) => () => start({ ...APPLICATIONS, site })),
+      scale: { rounds: 1, seconds: 0.1, kills: 0, memory: 0, idle: 0, imported: 0, keys: 0 },
+      onStep: () => {},
+    }, { tls: { ca: site.read("ca.crt") }, shapes }));
     assertEquals(rows.length, 9);
     for (const { work, figures } of rows) {
       assert(figures.RaftKV!.median > 0 && figures.etcd!.median > 0, work);

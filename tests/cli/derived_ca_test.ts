@@ -43,10 +43,9 @@ Deno.test(
       raftkv(["put", "a", "1", "--node", url, "--timeout", "1m"], { env });
     const secret = { RAFTKV_SECRET_FILE: site.path("secret") };
     assertEquals((await put(secret)).code, 0);
-    const others = [
-      { RAFTKV_TLS_CERT: site.path("n1.crt") },
-      { RAFTKV_CACERT: site.path("ca.crt") },
-    ];
+    const others = [{ RAFTKV_TLS_CERT: site.path("n1.crt") }, {
+      RAFTKV_CACERT: site.path("ca.crt"),
+    }];
     for (
       const env of [
         {},

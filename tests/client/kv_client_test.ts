@@ -69,10 +69,11 @@ Deno.test("an empty key or one with a lone surrogate is rejected before any requ
   await using kv = connect({ endpoints: cluster.urls, fetch: cluster.fetch });
   for (const key of ["", "\ud800"]) {
     const error = await assertRejects(() => kv.put(key, 1), KvError);
-    assertEquals(
-      [error.code, error.outcome, error.retryable],
-      ["invalid_key", "not_applied", false],
-    );
+    assertEquals([error.code, error.outcome, error.retryable], [
+      "invalid_key",
+      "not_applied",
+      false,
+    ]);
     await assertRejects(() => kv.get(key), KvError);
     await assertRejects(() => kv.delete(key), KvError);
   }

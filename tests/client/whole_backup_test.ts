@@ -44,17 +44,14 @@ Deno.test("a download fails once its node is silent for 30 s, however slow the n
     const headers = { "content-type": `application/${type}` };
     let sentPieces = 0;
     let isCancelled = false;
-    const body = new ReadableStream(
-      {
-        pull: (controller) =>
-          new Promise<void>((resolve) => {
-            if (++sentPieces > 3) return;
-            time.after(29_000, () => resolve(controller.enqueue(new Uint8Array(1))));
-          }),
-        cancel: () => void (isCancelled = true),
-      },
-      { highWaterMark: 0 },
-    );
+    const body = new ReadableStream({
+      pull: (controller) =>
+        new Promise<void>((resolve) => {
+          if (++sentPieces > 3) return;
+          time.after(29_000, () => resolve(controller.enqueue(new Uint8Array(1))));
+        }),
+      cancel: () => void (isCancelled = true),
+    }, { highWaterMark: 0 });
     const fetch = () => Promise.resolve(new Response(body, { headers }));
     const endpoints = ["http://localhost"];
     await using kv = connect({ endpoints, fetch, discover: false, timers: time });

@@ -71,10 +71,11 @@ export async function assertAsNoted(
   const asked = `${url} ${JSON.stringify(question)}`;
   assertEquals(status, noted.status, `${asked}: ${json}`);
   const { headers: notedHeaders, answer } = noted;
-  assertHolds(
-    { headers, answer: parseExactly(json) },
-    { noted: { headers: notedHeaders, answer }, passing, asked },
-  );
+  assertHolds({ headers, answer: parseExactly(json) }, {
+    noted: { headers: notedHeaders, answer },
+    passing,
+    asked,
+  });
 }
 
 /**

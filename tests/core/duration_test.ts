@@ -25,8 +25,9 @@ Deno.test("parseDuration returns null for ambiguous or invalid text", () => {
 });
 
 Deno.test("parseDuration accepts a bare number only if a default unit is given", () => {
-  assertEquals(
-    [parseDuration("5", 1_000), parseDuration("5", 1), parseDuration("5")],
-    [5_000, 5, null],
-  );
+  assertEquals([parseDuration("5", 1_000), parseDuration("5", 1), parseDuration("5")], [
+    5_000,
+    5,
+    null,
+  ]);
 });

@@ -95,13 +95,9 @@ function refusalsOf(url: string, key: string): Promise<Answer[]> {
     ["/v1/increment", { method: "POST", body: { key } }],
     ["/v1/txn", { method: "POST", body: { compare, success: [{ get: { key: "shop/open" } }] } }],
   ];
-  const callers = [
-    [401, {}],
-    [401, { token: "rkv_unknown" }],
-    [403, {
-      token: fileOf("shop.token"),
-    }],
-  ] as const;
+  const callers = [[401, {}], [401, { token: "rkv_unknown" }], [403, {
+    token: fileOf("shop.token"),
+  }]] as const;
   return Promise.all(
     callers.flatMap(([status, caller]) =>
       requests.map(async ([path, question]) => {

@@ -272,12 +272,9 @@ Deno.test(
     assertMatch(await run("sign-up", "a@b", "a@b", "nobody"), /a@b: exists already/);
     await until("three attempts", () => worker.stdout.split("Cannot send").length === 4);
     worker.signal("SIGTERM");
-    assertEquals(
-      [(await worker.ended).code, worker.stdout.match(/sent to .*/g)],
-      [0, [
-        "sent to a@b",
-      ]],
-    );
+    assertEquals([(await worker.ended).code, worker.stdout.match(/sent to .*/g)], [0, [
+      "sent to a@b",
+    ]]);
     assertEquals(
       await run("status"),
       "0 waiting, 0 running\nnobody failed 3 times: Error: Cannot send to nobody\n",

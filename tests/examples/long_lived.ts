@@ -146,17 +146,13 @@ export const ROWS: readonly Row[] = [
     document: "examples/replicated_app",
     start(stage) {
       const port = stage.reservePort();
-      const program = startExample(
-        stage,
-        { document: "examples/replicated_app/main.ts" },
-        {
-          env: {
-            PORT: `${port}`,
-            RAFTKV_LISTEN: "127.0.0.1:0",
-            RAFTKV_DATA: `${stage.directory.path}/guestbook`,
-          },
+      const program = startExample(stage, { document: "examples/replicated_app/main.ts" }, {
+        env: {
+          PORT: `${port}`,
+          RAFTKV_LISTEN: "127.0.0.1:0",
+          RAFTKV_DATA: `${stage.directory.path}/guestbook`,
         },
-      );
+      });
       return { programs: [program], check: () => untilServed(`${port}/`, "Guestbook") };
     },
   },

@@ -85,10 +85,10 @@ async function runThreeCopies({ path, env }: Project, line: string): Promise<voi
 }
 
 async function grow(hosts: GuestbookHosts, visitors: Visitors): Promise<void> {
-  const starts = [
-    ["http", ALONE],
-    ["https", `${SECRETS}\n${guideBlock("HOST=10.0.0.1")}`],
-  ] as const;
+  const starts = [["http", ALONE], [
+    "https",
+    `${SECRETS}\n${guideBlock("HOST=10.0.0.1")}`,
+  ]] as const;
   for (const [scheme, lines] of starts) {
     await visitors.remove(1);
     if (hosts.copies.has(1)) await hosts.stop(1);

@@ -65,10 +65,10 @@ export const STATES: Readonly<Record<string, LastingState>> = {
     // The node keeps its clients for five seconds, and a watch leaves at its next bookmark.
     rampRepetitions: 20,
     async end(cluster) {
-      assertEquals(
-        [await cluster.passes(3, "livez"), await cluster.passes(3, "readyz")],
-        [true, false],
-      );
+      assertEquals([await cluster.passes(3, "livez"), await cluster.passes(3, "readyz")], [
+        true,
+        false,
+      ]);
       assertMatch(cluster.log(3), /for its disk to finish a sync/);
       cluster.delaySyncs([3], 0);
     },

@@ -77,10 +77,10 @@ Deno.test(
     const serve = ["serve", "--listen", "127.0.0.1:8001", "--data", ":memory:"];
     const { executable, args } = nodeCommandLine(MAIN, { dataDir: ".", args: serve });
     for (
-      const line of [
-        [...RAFTKV, ...serve],
-        [executable, ...args.filter((arg) => arg !== "--quiet")],
-      ]
+      const line of [[...RAFTKV, ...serve], [
+        executable,
+        ...args.filter((arg) => arg !== "--quiet"),
+      ]]
     ) {
       await using node = new Program("unshare", [...IN_OWN_NETWORK, ...line]);
       await until("it to lead", () => node.stdout.includes("leads in term"));

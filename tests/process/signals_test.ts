@@ -180,10 +180,10 @@ Deno.test(
         "--",
       ];
       for (
-        const [line, sign] of [
-          [[...raftkv("run a --allow-empty"), "setsid"], -1],
-          [restricted, 1],
-        ] as const
+        const [line, sign] of [[[...raftkv("run a --allow-empty"), "setsid"], -1], [
+          restricted,
+          1,
+        ]] as const
       ) {
         await using command = await start(line, { ...env, LD_LIBRARY_PATH: "" });
         Deno.kill(sign * command.pid, "SIGTERM");

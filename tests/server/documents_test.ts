@@ -39,10 +39,13 @@ for (const scheme of ["http", "https"]) {
             const raw = await textOf(key, { headers: { accept: "application/octet-stream" } });
             const isWhole = response.startsWith(`{"key":"${key}","value":${json},`) &&
               response.endsWith("}\n");
-            assertEquals(
-              [size, isWhole, raw === json, modRevision, version],
-              [size, true, true, revision, at + 1],
-            );
+            assertEquals([size, isWhole, raw === json, modRevision, version], [
+              size,
+              true,
+              true,
+              revision,
+              at + 1,
+            ]);
           }
         }));
       },

@@ -62,10 +62,12 @@ Deno.test("a large request without a valid token is rejected as unauthenticated 
   }
   await using client = await connect(url);
   assertEquals((await client.ask({ op: "get", key: body })).error.code, "unauthenticated");
-  client.send([
-    { id: 1, op: "authenticate", token },
-    { id: 2, op: "put", key: "own/a", value: body },
-  ]);
+  client.send([{ id: 1, op: "authenticate", token }, {
+    id: 2,
+    op: "put",
+    key: "own/a",
+    value: body,
+  }]);
   for (const _ of [1, 2]) resultOf(await client.next());
 });
 

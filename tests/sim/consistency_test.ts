@@ -32,16 +32,12 @@ class Stage {
   served(id: NodeId, ...asked: Consistency[]): (Consistency | null | undefined)[] {
     const told = asked.map(() => null as Consistency | null | undefined);
     for (const [at, consistency] of asked.entries()) {
-      this.#reads.of(id).readThen(
-        { consistency },
-        { timeoutMs: 5_000 },
-        {
-          resolve: (_, served) => void (told[at] = served?.consistency),
-          reject: (thrown) => {
-            throw thrown;
-          },
+      this.#reads.of(id).readThen({ consistency }, { timeoutMs: 5_000 }, {
+        resolve: (_, served) => void (told[at] = served?.consistency),
+        reject: (thrown) => {
+          throw thrown;
         },
-      );
+      });
     }
     this.cluster.runFor(3_000);
     this.#reads.hear();

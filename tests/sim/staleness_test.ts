@@ -78,19 +78,15 @@ function readStale(
     records.acknowledged.filter((write) => write.atMs < atMs - MAX_STALENESS_MS)
       .reduce((max, { revision }) => Math.max(max, revision), 0);
   const freshness = { consistency: "stale", maxStalenessMs: MAX_STALENESS_MS } as const;
-  reads.readThen(
-    freshness,
-    { timeoutMs: 1_000 },
-    {
-      resolve: ({ revision }) => {
-        records.served++;
-        if (cluster.queue.nowMs === askedAtMs) records.servedAtOnce++;
-        const least = expected(askedAtMs);
-        assert(revision >= least, `revision ${revision} is older than promised: ${least}`);
-      },
-      reject: () => {},
+  reads.readThen(freshness, { timeoutMs: 1_000 }, {
+    resolve: ({ revision }) => {
+      records.served++;
+      if (cluster.queue.nowMs === askedAtMs) records.servedAtOnce++;
+      const least = expected(askedAtMs);
+      assert(revision >= least, `revision ${revision} is older than promised: ${least}`);
     },
-  );
+    reject: () => {},
+  });
 }
 
 Deno.test(

@@ -31,14 +31,11 @@ export class TroubledCluster extends BaseCluster<number> {
     const ids = Array.from({ length: size }, (_, at) => `n${at + 1}` as NodeId);
     const syncsMs = new Map(ids.map((id) => [id, syncMs]));
     const createMachine = () => Object.assign(new JournalMachine(), { isQuick: () => true });
-    super(
-      { seed, timing, windows: DEFERRING_FLOW_CONTROL, createMachine },
-      {
-        configuration: configurationOf(ids.map(memberOf)),
-        createStorage: (id, parts) =>
-          new ModelStorage({ ...parts, syncMs: () => syncsMs.get(id)! * (1 - parts.random() / 5) }),
-      },
-    );
+    super({ seed, timing, windows: DEFERRING_FLOW_CONTROL, createMachine }, {
+      configuration: configurationOf(ids.map(memberOf)),
+      createStorage: (id, parts) =>
+        new ModelStorage({ ...parts, syncMs: () => syncsMs.get(id)! * (1 - parts.random() / 5) }),
+    });
     this.syncsMs = syncsMs;
     for (const id of ids) this.start(id);
     this.runUntilLed();

@@ -168,10 +168,7 @@ Deno.test("a start reads all segments through one buffer, and frees it", async (
   const vfs = vfsWithLatency(files, () => Promise.resolve(), (bytes) => buffers.push(bytes.buffer));
   await (await openOn(vfs)).close();
   const scanned = new Set(buffers.slice(0, segments.length));
-  assertEquals(
-    [segments.length > 2, [...scanned].map(({ byteLength }) => byteLength)],
-    [true, [
-      0,
-    ]],
-  );
+  assertEquals([segments.length > 2, [...scanned].map(({ byteLength }) => byteLength)], [true, [
+    0,
+  ]]);
 });

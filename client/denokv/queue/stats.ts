@@ -37,10 +37,10 @@ export async function readQueueStats(connection: Connection, queue: Queue): Prom
   );
   const [paused, record, lastRun] = markers.map((range) => queueEntriesIn(range)[0]);
   const isPaused = paused !== undefined;
-  const schedule = scheduleStateOf(
-    { schedule: valueOf(record), lastRun: valueOf(lastRun) },
-    { dateMs: connection.clock.dateMs(), isPaused },
-  );
+  const schedule = scheduleStateOf({ schedule: valueOf(record), lastRun: valueOf(lastRun) }, {
+    dateMs: connection.clock.dateMs(),
+    isPaused,
+  });
   return {
     ready: take(waiting.length),
     delayed: take(later.length),

@@ -42,9 +42,9 @@ export function atomicWriteCost(
     const { kind, key } = mutation;
     if (kind === "delete_prefix") {
       cost += estimateVisitedKeys(store, { start: key, end: prefixEnd(key) });
-    } else {
-      cost += "expireAtMs" in mutation && mutation.expireAtMs > 0 ? EXPIRING_KEY_WRITE_COST : 1;
-    }
+    } else {cost += "expireAtMs" in mutation && mutation.expireAtMs > 0
+        ? EXPIRING_KEY_WRITE_COST
+        : 1;}
   }
   return cost;
 }

@@ -141,18 +141,14 @@ function* filteredPagesInKeyOrder(
 ): Generator<readonly KvRecord[]> {
   const { start, end, keysOnly, filter } = range;
   let left = range.limit || Infinity;
-  const pages = pagesOf(
-    reader,
-    {
-      start,
-      end,
-      revision: range.revision || reader.revision,
-      descending: range.sortOrder === "descend",
-      keysOnly,
-      limit: filter === null ? left : Infinity,
-    },
-    { pageKeys: STREAMED_PAGE_KEYS },
-  );
+  const pages = pagesOf(reader, {
+    start,
+    end,
+    revision: range.revision || reader.revision,
+    descending: range.sortOrder === "descend",
+    keysOnly,
+    limit: filter === null ? left : Infinity,
+  }, { pageKeys: STREAMED_PAGE_KEYS });
   for (const { records } of pages) {
     const passed = filter === null
       ? records

@@ -109,11 +109,9 @@ export class ChangeLog {
     else if (typeof before === "string") chunk[slot] = [packKeys("", [before, ...keys])];
     // A restore adds changes in the order of keys, so the keys of one revision may arrive one at a
     // time.
-    else {
-      before.push(
+    else {before.push(
         packKeys(before.at(-1)!.length < PACKED_STRING_TARGET_LENGTH ? before.pop()! : "", keys),
-      );
-    }
+      );}
   }
 }
 

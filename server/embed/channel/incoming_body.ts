@@ -20,14 +20,11 @@ export class IncomingBody {
 
   constructor(options: IncomingBodyOptions) {
     this.#options = options;
-    this.stream = new ReadableStream(
-      {
-        start: (controller) => void (this.#controller = controller),
-        pull: () => this.#giveCredit(),
-        cancel: () => this.#cancel(),
-      },
-      { highWaterMark: options.windowBytes, size: costOfChunk },
-    );
+    this.stream = new ReadableStream({
+      start: (controller) => void (this.#controller = controller),
+      pull: () => this.#giveCredit(),
+      cancel: () => this.#cancel(),
+    }, { highWaterMark: options.windowBytes, size: costOfChunk });
   }
 
   onChunk(bytes: Uint8Array): void {

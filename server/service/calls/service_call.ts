@@ -161,16 +161,12 @@ export function authorizeAndRunCall<Result>(
   const timeoutMs = call.confirmMs ??
     (call.kind === "node" ? PERMISSION_RECHECK_TIMEOUT_MS : call.timeoutMs);
   const needs = permissionsNeededBy(call, { guard: service.guard, caller: pending.caller });
-  confirmPermissions(
-    service,
-    { needs, denial, timeoutMs },
-    {
-      caller: pending.caller,
-      client: pending.client,
-      resolve: () => runAuthorizedCall(service, call, pending),
-      reject: (thrown) => pending.reject(thrown),
-    },
-  );
+  confirmPermissions(service, { needs, denial, timeoutMs }, {
+    caller: pending.caller,
+    client: pending.client,
+    resolve: () => runAuthorizedCall(service, call, pending),
+    reject: (thrown) => pending.reject(thrown),
+  });
 }
 
 /**
@@ -227,24 +223,20 @@ function confirmPermissions(
   if (denial !== null && caller.credential === "" && !guard.hasPendingAuthChanges) {
     return pending.reject(denial);
   }
-  service.readThen(
-    { consistency: "linearizable" },
-    { timeoutMs, client },
-    {
-      resolve: () => {
-        guard.pendingAuth = null;
-        const latest = guard.check(caller, needs);
-        if (latest === null) pending.resolve();
-        else pending.reject(latest);
-      },
-      reject: (thrown) =>
-        pending.reject(
-          thrown instanceof ApiError
-            ? new ApiError(thrown.code, thrown.message, "not_applied")
-            : thrown,
-        ),
+  service.readThen({ consistency: "linearizable" }, { timeoutMs, client }, {
+    resolve: () => {
+      guard.pendingAuth = null;
+      const latest = guard.check(caller, needs);
+      if (latest === null) pending.resolve();
+      else pending.reject(latest);
     },
-  );
+    reject: (thrown) =>
+      pending.reject(
+        thrown instanceof ApiError
+          ? new ApiError(thrown.code, thrown.message, "not_applied")
+          : thrown,
+      ),
+  });
 }
 
 function permissionDenialOf(

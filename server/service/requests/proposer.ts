@@ -140,33 +140,28 @@ export class Proposer {
     const deadlineMs = clock.nowMs() + options.timeoutMs;
     const propose = (onEnd: () => void) => {
       const startMs = clock.nowMs();
-      requests.send(
-        { timeoutMs: deadlineMs - startMs },
-        {
-          inputOf,
-          resolve: (reply) => {
-            const respond = () => {
-              resolve(reply);
-              if (cost < 2 * COSTLY_WRITES_IN_FLIGHT_COST_MAX || requests.isStopping) onEnd();
-              // The other nodes apply this costly entry only now. Without a delay before the next
-              // one, a cheap write would wait behind two such entries.
-              else {
-                clock.setTimer(
-                  Math.min(clock.nowMs() - startMs, PAUSE_AFTER_COSTLY_WRITE_MS_MAX),
-                  onEnd,
-                );
-              }
-            };
-            if (cost < COSTLY_WRITES_IN_FLIGHT_COST_MAX || requests.isStopping) respond();
-            // Defer the response: building it may be as much work as applying the entry was.
-            else scheduler.defer(respond, "prompt");
-          },
-          reject: (thrown) => {
-            reject(thrown);
-            onEnd();
-          },
+      requests.send({ timeoutMs: deadlineMs - startMs }, {
+        inputOf,
+        resolve: (reply) => {
+          const respond = () => {
+            resolve(reply);
+            if (cost < 2 * COSTLY_WRITES_IN_FLIGHT_COST_MAX || requests.isStopping) onEnd();
+            // The other nodes apply this costly entry only now. Without a delay before the next
+            // one, a cheap write would wait behind two such entries.
+            else {clock.setTimer(
+                Math.min(clock.nowMs() - startMs, PAUSE_AFTER_COSTLY_WRITE_MS_MAX),
+                onEnd,
+              );}
+          };
+          if (cost < COSTLY_WRITES_IN_FLIGHT_COST_MAX || requests.isStopping) respond();
+          // Defer the response: building it may be as much work as applying the entry was.
+          else scheduler.defer(respond, "prompt");
         },
-      );
+        reject: (thrown) => {
+          reject(thrown);
+          onEnd();
+        },
+      });
     };
     const connection = options.client ?? options.connection;
     const owner = fairnessKeyOf(options.caller ?? ANONYMOUS);

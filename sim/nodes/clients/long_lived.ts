@@ -198,12 +198,10 @@ export class LongLivedClients {
       const found = await resultOrFailure(Promise.all([curl.get(last.key), curl.get(next.key)]));
       if (found instanceof Failure || found[0] === null || !isSteady(leader)) continue;
       if (found[1] !== null) world.hit("a client keeps to its store beside another");
-      else {
-        world.fail(
+      else {world.fail(
           "oneStore",
           `${name} wrote ${last.key} to ${leader.name}, and ${next.key} elsewhere`,
-        );
-      }
+        );}
     }
   }
 

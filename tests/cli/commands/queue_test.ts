@@ -140,16 +140,13 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals((await queue("discard DB --all")).code, 2);
     const refused = await queue("discard DB --all", { isTerminal: true, stdin: "no\n" });
     assertMatch(refused.stderr, /deletes 2 failed messages[^]*Nothing was deleted/);
-    const stdinStream = new ReadableStream<Uint8Array>(
-      {
-        async pull(controller) {
-          await failAll(kv, ["unseen"]);
-          controller.enqueue(new TextEncoder().encode("yes\n"));
-          controller.close();
-        },
+    const stdinStream = new ReadableStream<Uint8Array>({
+      async pull(controller) {
+        await failAll(kv, ["unseen"]);
+        controller.enqueue(new TextEncoder().encode("yes\n"));
+        controller.close();
       },
-      { highWaterMark: 0 },
-    );
+    }, { highWaterMark: 0 });
     const { stdout } = await queue("discard DB --all", { isTerminal: true, stdinStream });
     assertEquals(stdout, "discarded 2 messages\n");
     assertEquals((await failed()).map(({ value }) => value), ['"unseen"']);
@@ -348,10 +345,10 @@ Deno.test(
       const paths = async (token = site.root) =>
         JSON.parse((await run("list --json", {}, token)).stdout).map(({ path }: QueueState) => path)
           .filter((path: string) => path.startsWith("app"));
-      assertEquals(
-        [await paths(), (await run("retry app --all")).code],
-        [["app/hooks", "app/mail"], 4],
-      );
+      assertEquals([await paths(), (await run("retry app --all")).code], [
+        ["app/hooks", "app/mail"],
+        4,
+      ]);
       await failAll(kv, ["plain"]);
       assertEquals((await run("discard app --all --yes")).stdout, "discarded 1 message\n");
       const shown = JSON.parse((await run("show app/hooks --json")).stdout);
@@ -366,10 +363,9 @@ Deno.test(
 
       await client.auth.putRole("hooks", { read: ["deno/app/'raftkv:queue'/'named'/'hooks'/"] });
       const { token } = await client.auth.createToken("hooks", { roles: ["hooks"] });
-      assertEquals(
-        [await paths(), await paths(token)],
-        [["app", "app/hooks", "app/mail"], ["app/hooks"]],
-      );
+      assertEquals([await paths(), await paths(token)], [["app", "app/hooks", "app/mail"], [
+        "app/hooks",
+      ]]);
     });
 
     await test.step("a role can view only the queues that it may read, and change only those that it may write", async () => {

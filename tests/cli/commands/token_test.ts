@@ -74,10 +74,10 @@ Deno.test("only a manager that can still sign in tomorrow prevents a lockout", (
   const until = (timeMs: number) => ({ expires: new Date(timeMs).toISOString() });
   assertEquals([86_400_001, 86_400_000].map((timeMs) => locksOut(until(timeMs))), [false, true]);
   const certificate = { commonName: "bob.test" };
-  assertEquals(
-    [locksOut(certificate), locksOut(certificate, { ...ada, commonName: "ada.test" })],
-    [true, false],
-  );
+  assertEquals([locksOut(certificate), locksOut(certificate, { ...ada, commonName: "ada.test" })], [
+    true,
+    false,
+  ]);
 });
 
 Deno.test("role put and role del ask before they take the right from the last manager", async () => {

@@ -69,10 +69,9 @@ Deno.test("top sorts clients by request rate, and reports a node that does not c
   await using custom = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
     () =>
-      Response.json(
-        { error: { ...error, retryable: false, outcome: "not_applied" } },
-        { status: 404 },
-      ),
+      Response.json({ error: { ...error, retryable: false, outcome: "not_applied" } }, {
+        status: 404,
+      }),
   );
   const customUrl = `http://127.0.0.1:${custom.addr.port}`;
   const top = (endpoints: string) =>

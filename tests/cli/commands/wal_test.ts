@@ -151,13 +151,13 @@ Deno.test("wal verify accepts a torn tail as repairable but reports a flipped bi
 
 Deno.test("wal rejects an unknown subcommand and a missing directory", async () => {
   const wrong = await raftkv(["wal", "dumb", "x"]);
-  assertEquals(
-    [wrong.code, wrong.stderr],
-    [2, 'error: Unknown command "wal dumb"; did you mean dump? (see raftkv wal --help)\n'],
-  );
+  assertEquals([wrong.code, wrong.stderr], [
+    2,
+    'error: Unknown command "wal dumb"; did you mean dump? (see raftkv wal --help)\n',
+  ]);
   const missing = await raftkv(["wal", "verify", "/nowhere/at/all"]);
-  assertEquals(
-    [missing.code, missing.stderr],
-    [1, 'error: Cannot use data directory "/nowhere/at/all": There is no such directory\n'],
-  );
+  assertEquals([missing.code, missing.stderr], [
+    1,
+    'error: Cannot use data directory "/nowhere/at/all": There is no such directory\n',
+  ]);
 });

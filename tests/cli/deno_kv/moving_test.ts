@@ -72,10 +72,10 @@ async function otherServer(onData = () => {}) {
       request.headers.get(name)
     ).join();
     if (path === "/" && given === "Bearer theirs,,") {
-      const endpoints = [
-        { url: "/old", consistency: "eventual" },
-        { url: "/v2", consistency: "strong" },
-      ];
+      const endpoints = [{ url: "/old", consistency: "eventual" }, {
+        url: "/v2",
+        consistency: "strong",
+      }];
       const expiresAt = new Date(Date.now() + DAY_MS);
       return Response.json({ version: 2, databaseId: "id", token: "data", endpoints, expiresAt });
     }
@@ -289,10 +289,9 @@ Deno.test("a failed Deno KV import counts skipped, stored and unknown-outcome ke
     { hostname: "127.0.0.1", port: 0, onListen() {} },
     (request) =>
       request.url.includes("/atomic_write") && ++writes > 1
-        ? Response.json(
-          { error: { code: "internal", message: "Failed", retryable: false, outcome: "unknown" } },
-          { status: 500 },
-        )
+        ? Response.json({
+          error: { code: "internal", message: "Failed", retryable: false, outcome: "unknown" },
+        }, { status: 500 })
         : kv.node.fetch(request),
   );
   const args = ["import", there.url, "--skip=20", "--node", `http://127.0.0.1:${relay.addr.port}`];

@@ -84,10 +84,10 @@ Deno.test("a rollback skips and lists locks, keys of ended leases and keys chang
     "late lease_ended",
   ]);
   assertEquals([restored, await kv.count({ prefix: "k/" })], [299, 300]);
-  assertEquals(
-    [(await kv.get("k/00130"))?.value, await kv.count({ prefix: "raftkv/" })],
-    ["newer", 1],
-  );
+  assertEquals([(await kv.get("k/00130"))?.value, await kv.count({ prefix: "raftkv/" })], [
+    "newer",
+    1,
+  ]);
   await held.release();
 });
 
@@ -204,10 +204,10 @@ Deno.test("history pages through one key's versions, with timestamps that revisi
   const gone = await kv.delete("k");
   const last = await kv.put("k", "x".repeat(LIMITS.valueBytesMax));
   const page = await kv.history({ key: "k" });
-  assertEquals(
-    [page.versions.map(({ revision }) => revision), page.next],
-    [[last.revision], gone.revision],
-  );
+  assertEquals([page.versions.map(({ revision }) => revision), page.next], [
+    [last.revision],
+    gone.revision,
+  ]);
   const { versions: [deletion, write], next } = await kv.history({
     key: "k",
     revision: page.next!,

@@ -126,10 +126,10 @@ for (const { name, options, command, variable } of RUNTIMES) {
     async () => {
       await using stage = await openSite((site) => site.closed);
       const { site, direct, run, tls } = stage;
-      const root = site.connect(
-        { url: `https://localhost:${direct.port}` },
-        { tls, token: site.root },
-      );
+      const root = site.connect({ url: `https://localhost:${direct.port}` }, {
+        tls,
+        token: site.root,
+      });
       await root.auth.putRole("writer", { read: [""], write: [""] });
       await root.auth.bindCertificate("client", { roles: ["writer"] });
       assertMatch(await run(command, { tls }), /^KvError/);
@@ -153,10 +153,10 @@ for (const { name, options, command } of RUNTIMES) {
     async () => {
       await using stage = await openSite();
       for (const setUp of MOCKS) {
-        assertEquals(
-          [await stage.run(command, { setUp, timeoutMs }), stage.direct.connections],
-          ["mocked", 0],
-        );
+        assertEquals([await stage.run(command, { setUp, timeoutMs }), stage.direct.connections], [
+          "mocked",
+          0,
+        ]);
       }
     },
   );
@@ -230,10 +230,10 @@ Deno.test(
     const polyfill = `class { constructor() { throw "used"; } ping() {} }`;
     const asInNextJs = `Object.defineProperty(globalThis, "WebSocket", { get: () => ${polyfill} })`;
     for (const setUp of [asInNextJs, `globalThis.WebSocket = ${polyfill}`]) {
-      assertEquals(
-        [await stage.run(["node"], { setUp }, env), stage.direct.connections],
-        ["done", 1],
-      );
+      assertEquals([await stage.run(["node"], { setUp }, env), stage.direct.connections], [
+        "done",
+        1,
+      ]);
     }
   },
 );
@@ -257,26 +257,21 @@ Deno.test("[system] in Deno, WebSockets honour HTTPS_PROXY and NO_PROXY", slow, 
   const { direct, proxy, run, tls } = stage;
   const env = { HTTPS_PROXY: `http://127.0.0.1:${proxy.port}` };
   for (const permission of ["--allow-env", "--allow-env=HTTPS_PROXY"]) {
-    assertEquals(
-      [await run(deno(permission), { tls, timeoutMs }, env), direct.connections],
-      ["done", 0],
-    );
+    assertEquals([await run(deno(permission), { tls, timeoutMs }, env), direct.connections], [
+      "done",
+      0,
+    ]);
   }
   const endpoints = [`https://127.0.0.1:${direct.port}`];
   for (
-    const [entry, options] of [
-      ["*", {}],
-      ["a, localhost", {}],
-      ["127.0.0.0/8", {
-        endpoints,
-      }],
-    ] as const
+    const [entry, options] of [["*", {}], ["a, localhost", {}], ["127.0.0.0/8", {
+      endpoints,
+    }]] as const
   ) {
-    const printed = await run(
-      deno("--allow-env"),
-      { tls, ...options },
-      { ...env, NO_PROXY: entry },
-    );
+    const printed = await run(deno("--allow-env"), { tls, ...options }, {
+      ...env,
+      NO_PROXY: entry,
+    });
     assertEquals([printed, direct.connections, proxy.tunnels], ["done", 1, 0], entry);
   }
   // Without the permission for the variables, a node that only the proxy reaches still serves.

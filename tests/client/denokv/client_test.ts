@@ -160,10 +160,10 @@ onBothTransports(
     assertEquals(await kv.count({ prefix: ["a"] }), 4_100);
     assertEquals(await kv.count({ start: ["a", 1], end: ["a", 2, 5] }), 825);
     await kv.deletePrefix(["a"]);
-    assertEquals(await Array.fromAsync(kv.keys({ prefix: [] }), ({ key }) => key), [
-      ["a"],
-      ["ab", 1],
-    ]);
+    assertEquals(await Array.fromAsync(kv.keys({ prefix: [] }), ({ key }) => key), [["a"], [
+      "ab",
+      1,
+    ]]);
   },
   heavy,
 );

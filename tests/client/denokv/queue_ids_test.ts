@@ -98,10 +98,11 @@ Deno.test("a repeating message keeps its rhythm through retries, and only its la
   await using _ = listen(kv, (_, { attempt }) => Promise.reject(new Error(`Attempt ${attempt}`)));
   await until("the repetition", async () => (await delayed(kv))[0]?.attempts === 0);
   const [{ dueAt, error, repeatMs }] = await delayed(kv) as [never];
-  assertEquals(
-    [dueAt - Number(readySince), error, repeatMs],
-    [HOUR_MS, "Error: Attempt 2", HOUR_MS],
-  );
+  assertEquals([dueAt - Number(readySince), error, repeatMs], [
+    HOUR_MS,
+    "Error: Attempt 2",
+    HOUR_MS,
+  ]);
   assertEquals([(await kv.queueStats()).failed, await kv.discardDelayed({ all: true })], [0, 1]);
   await until("an empty queue", async () => (await folders(kv)).length === 0);
 });
@@ -116,10 +117,11 @@ Deno.test("a handler chooses the pause before its retry, or fails for good and f
   await until("both results", async () => `${await folders(kv)}` === "delayed,failed");
   const [[later], [never]] = [await delayed(kv), await Array.fromAsync(kv.failedMessages())];
   assert(later!.dueAt.getTime() >= startMs + HOUR_MS);
-  assertEquals(
-    [later!.attempts, never!.attempts, never!.error],
-    [1, 1, "UnrecoverableError: No such user"],
-  );
+  assertEquals([later!.attempts, never!.attempts, never!.error], [
+    1,
+    1,
+    "UnrecoverableError: No such user",
+  ]);
   assertThrows(() => new RetryAfterError(NaN), TypeError, "received NaN");
 });
 
@@ -149,14 +151,10 @@ Deno.test(
       () => kv.cancelMessage(undefined as never),
       () => kv.cancelMessage("a", { queu: "b" } as object),
       () => kv.pauseQueue("mail" as never),
-      ...[
-        undefined,
-        {},
-        { key: undefined },
-        { key: ["users", 1] },
-        { queue: "a" },
-        { all: true, queu: "a" },
-      ]
+      ...[undefined, {}, { key: undefined }, { key: ["users", 1] }, { queue: "a" }, {
+        all: true,
+        queu: "a",
+      }]
         .map((selection) => () => kv.discardDelayed(selection as never)),
       ...[0, NaN, "5"].map((ms) => () => kv.listenQueue(() => {}, { timeoutMs: ms as number })),
     ];

@@ -308,10 +308,12 @@ Deno.test("a message that cannot be decoded keeps its bytes when its claim ends,
 Deno.test("the random delay of a lost message without retries is at most its interval", () => {
   const result = { kind: "lost", isShared: true, random: 1 } as const;
   const delayMsOf = (fields: object) =>
-    sequelOf(
-      { value: 1, backoffSchedule: [], ...fields },
-      { result, error: "", dueMs: 0, dateMs: 0 },
-    )
+    sequelOf({ value: 1, backoffSchedule: [], ...fields }, {
+      result,
+      error: "",
+      dueMs: 0,
+      dateMs: 0,
+    })
       .next?.delayMs;
   const messages = [{}, { losses: 1 }, { repeatMs: 1_000 }];
   assertEquals(messages.map(delayMsOf), [15_000, 63_000, 1_000]);

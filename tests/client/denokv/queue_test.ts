@@ -361,12 +361,12 @@ Deno.test("a message may have 100 pauses of 30 days, and its queue has a name li
     queue,
     signal: stop.signal,
   });
-  assertEquals(
-    [await kv.queueStats({ queue }), await kv.queueStats()],
-    [{ ...EMPTY, delayed: 1 }, EMPTY],
-  );
-  assertEquals(
-    [await kv.count({ prefix: [] }), await kv.count({ prefix: ["raftkv:queue", "named", queue] })],
-    [0, 2],
-  );
+  assertEquals([await kv.queueStats({ queue }), await kv.queueStats()], [
+    { ...EMPTY, delayed: 1 },
+    EMPTY,
+  ]);
+  assertEquals([
+    await kv.count({ prefix: [] }),
+    await kv.count({ prefix: ["raftkv:queue", "named", queue] }),
+  ], [0, 2]);
 });

@@ -16,19 +16,16 @@ const SILENT = new KvError("No answer", { code: "timeout", retryable: true, outc
 function leaseWith(time: VirtualTime, renew: (count: number) => void) {
   const renewals: number[] = [];
   const closing = new AbortController();
-  const lease = new Lease(
-    { id: "1", ttl: 9, sentMs: 0 },
-    {
-      timers: time,
-      closed: closing.signal,
-      renew: () => {
-        renewals.push(time.nowMs());
-        renew(renewals.length);
-        return Promise.resolve();
-      },
-      revoke: () => Promise.resolve(),
+  const lease = new Lease({ id: "1", ttl: 9, sentMs: 0 }, {
+    timers: time,
+    closed: closing.signal,
+    renew: () => {
+      renewals.push(time.nowMs());
+      renew(renewals.length);
+      return Promise.resolve();
     },
-  );
+    revoke: () => Promise.resolve(),
+  });
   const lost = new Promise<void>((resolve) => {
     lease.signal.addEventListener("abort", () => resolve());
   });

@@ -72,10 +72,11 @@ Deno.test(
       await store.pass(6_000);
       // Equal create revisions rule out a deletion at any revision in between.
       const after = await store.program().kv.listPage({ prefix: "services/" });
-      assertEquals(
-        [after.items.length, after.items, after.revision],
-        [10, before.items, before.revision],
-      );
+      assertEquals([after.items.length, after.items, after.revision], [
+        10,
+        before.items,
+        before.revision,
+      ]);
     }, { joiners: 2 }),
 );
 
@@ -476,10 +477,11 @@ Deno.test("registration.set updates the key in place, and the newest value is re
     for (const values of [["b"], ["c", "d", "e"], ["f"]]) {
       await Promise.all(values.map((value) => registration.set(value)));
       const { value, createRevision, lease } = (await kv.get(KEY))!;
-      assertEquals(
-        [value, createRevision, lease],
-        [values.at(-1), before.createRevision, before.lease],
-      );
+      assertEquals([value, createRevision, lease], [
+        values.at(-1),
+        before.createRevision,
+        before.lease,
+      ]);
     }
     await kv.delete(KEY);
     await untilListed(store, "f");

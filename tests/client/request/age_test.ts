@@ -44,10 +44,10 @@ Deno.test("a write of unknown outcome is retried in its old session while later 
   await time.run(kv.put("later", 1));
   cluster.fault = () => null;
   await time.run(slow);
-  assertEquals(
-    [cluster.applied.map(({ key }) => key), cluster.sessions.size],
-    [["slow", "later"], 2],
-  );
+  assertEquals([cluster.applied.map(({ key }) => key), cluster.sessions.size], [
+    ["slow", "later"],
+    2,
+  ]);
 });
 
 Deno.test("a client that keeps writing keeps its session", async () => {
@@ -61,10 +61,10 @@ Deno.test("a client that keeps writing keeps its session", async () => {
 });
 
 Deno.test("a lease that cannot be renewed aborts its signal with the cause of the failure", async () => {
-  const causes = [
-    [() => failure("unauthenticated"), /token/],
-    [() => "refuse" as const, /ECONNREFUSED/],
-  ] as const;
+  const causes = [[() => failure("unauthenticated"), /token/], [
+    () => "refuse" as const,
+    /ECONNREFUSED/,
+  ]] as const;
   for (const [fault, text] of causes) {
     const { cluster, time, options } = fakes();
     await using kv = connect(options);

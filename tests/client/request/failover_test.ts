@@ -233,10 +233,11 @@ Deno.test("a non-retryable error is thrown after one attempt, with the server's 
   during({}, async ({ cluster, time, kv }) => {
     cluster.fault = ({ method }) => method === "PUT" ? failure("value_too_large") : null;
     const error = await assertRejects(() => time.run(kv.put("x", 1)), KvError);
-    assertEquals(
-      [error.code, error.outcome, error.retryable],
-      ["value_too_large", "not_applied", false],
-    );
+    assertEquals([error.code, error.outcome, error.retryable], [
+      "value_too_large",
+      "not_applied",
+      false,
+    ]);
     assertEquals(writesOf(cluster).length, 1);
   }));
 

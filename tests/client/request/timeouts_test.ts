@@ -135,10 +135,10 @@ Deno.test("a lock attempt that times out rejects promptly, even if revoking its 
     entries: () =>
       Promise.resolve({
         revision: 2,
-        entries: [
-          { key: "q/other", createRevision: 1 },
-          { key: "q/0000000000000001", createRevision: 2 },
-        ].map((each) => ({ ...written, value: null, ...each })),
+        entries: [{ key: "q/other", createRevision: 1 }, {
+          key: "q/0000000000000001",
+          createRevision: 2,
+        }].map((each) => ({ ...written, value: null, ...each })),
       }),
     // deno-lint-ignore require-yield -- a watch without events
     async *watch({ signal }) {

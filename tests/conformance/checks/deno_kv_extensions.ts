@@ -31,10 +31,11 @@ export const DENO_KV_EXTENSION_CHECKS: Readonly<Record<string, (kv: DenoKv) => P
     });
     deepStrictEqual(await Promise.all(counts), [[0, 0], [1, 0], [0, 1]]);
     const { value: failed } = await kv.failedMessages({ queue: "fast" }).next();
-    deepStrictEqual(
-      [failed?.value, failed?.error, failed?.failedAt.getTime()! > 0],
-      ["bad", "Error: Refused", true],
-    );
+    deepStrictEqual([failed?.value, failed?.error, failed?.failedAt.getTime()! > 0], [
+      "bad",
+      "Error: Refused",
+      true,
+    ]);
   },
 
   async "a schedule runs its latest missed time once, and retries it"(kv) {

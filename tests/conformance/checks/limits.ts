@@ -42,12 +42,9 @@ export async function checkSizeLimits(stage: Stage): Promise<void> {
   assertEquals(await client.get("own/large") === value, true, "The largest value must be intact");
 
   const revision = stage.revision();
-  assertEquals(
-    {
-      key: await outcomeOf(client.put(keyOf(keyBytesMax + 1), "small")),
-      value: await outcomeOf(client.put("own/large", valueOf(valueBytesMax + 1))),
-      revision: stage.revision(),
-    },
-    { key: "invalid_key", value: "value_too_large", revision },
-  );
+  assertEquals({
+    key: await outcomeOf(client.put(keyOf(keyBytesMax + 1), "small")),
+    value: await outcomeOf(client.put("own/large", valueOf(valueBytesMax + 1))),
+    revision: stage.revision(),
+  }, { key: "invalid_key", value: "value_too_large", revision });
 }

@@ -54,10 +54,11 @@ class Store {
 Deno.test("mutations in one atomic write see earlier ones, and a key's version rises only once", () => {
   const store = new Store();
   store.apply(write(set("a", 5), { kind: "delete", key: keyOf("a") }, sum("a", 1), sum("a", 2)));
-  assertEquals(
-    [store.get("a"), store.machine.get(keyOf("a"))?.version, store.machine.revision],
-    [3, 1, 2],
-  );
+  assertEquals([store.get("a"), store.machine.get(keyOf("a"))?.version, store.machine.revision], [
+    3,
+    1,
+    2,
+  ]);
 });
 
 Deno.test("a mutation that fails undoes those before it", () => {
@@ -72,14 +73,10 @@ Deno.test("a mutation that fails undoes those before it", () => {
 Deno.test("a sum past min or max fails or clamps, and a missing key is set to the operand", () => {
   for (const toNumber of [Number, BigInt]) {
     const store = new Store();
-    const steps = [
-      [50, false],
-      [1, false],
-      [0, true],
-      [-4, false],
-      [-7, false],
-      [-7, true],
-    ] as const;
+    const steps = [[50, false], [1, false], [0, true], [-4, false], [-7, false], [
+      -7,
+      true,
+    ]] as const;
     const seen = steps.map(([operand, clamps]) => {
       const result = store.apply(
         write({

@@ -125,10 +125,10 @@ Deno.test(
     for (const command of commands) {
       assertEquals(store.apply(command), { kind: "refused", reason: "range_too_large" });
     }
-    assertEquals(
-      [store.machine.revision, store.machine.get(only("a").start)],
-      [revision, undefined],
-    );
+    assertEquals([store.machine.revision, store.machine.get(only("a").start)], [
+      revision,
+      undefined,
+    ]);
     assertEquals(store.apply(txn(put("a"), oldest)).kind, "committed");
   },
 );

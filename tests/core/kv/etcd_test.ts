@@ -119,11 +119,10 @@ Deno.test("count at an old revision is derived from the changes since, without s
   const { machine, machine: { revision } } = store;
   store.apply(txn(put("k/new"), put("k/0/0"), { kind: "delete_range", ...under("k/1/99") }));
   const page = range(under("k/"), { revision, limit: 5 });
-  const forgetful: EtcdReader = createEtcdViewReader(
-    machine.view(),
-    { compactRevision: 0, keysAt: () => null },
-    { recordsMax: 0, bytesMax: Infinity },
-  );
+  const forgetful: EtcdReader = createEtcdViewReader(machine.view(), {
+    compactRevision: 0,
+    keysAt: () => null,
+  }, { recordsMax: 0, bytesMax: Infinity });
   const [byChanges, byKeys] = [machine, forgetful].map((each) => finish(readEtcdRange(each, page)));
   assertEquals([byChanges!.result.count, byKeys!.result.count], [20_000, 20_000]);
   assertLess(byChanges!.work, byKeys!.work / 10);

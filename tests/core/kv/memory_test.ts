@@ -170,16 +170,14 @@ Deno.test("from version 3 on, compacted history is freed faster than large write
 });
 
 Deno.test("a retry of an already applied write is admitted even if the store or the disk is full", () => {
-  const [machine, log] = storeAfter(
-    { kind: "open_session" },
-    { kind: "commit", operations: [put("full", "v")] },
-  );
+  const [machine, log] = storeAfter({ kind: "open_session" }, {
+    kind: "commit",
+    operations: [put("full", "v")],
+  });
   for (const once of [{ session: 1, sequence: 1 }, { idempotencyKey: "name" }]) {
     const payload = encodeCommand({ kind: "commit", once, operations: [put("k", "v")] });
-    const verdicts = () => [
-      machine.admit(payload, { quotaBytes: 1, pendingBytes: 0 }),
-      machine.frees(payload),
-    ];
+    const verdicts =
+      () => [machine.admit(payload, { quotaBytes: 1, pendingBytes: 0 }), machine.frees(payload)];
     assertEquals(verdicts(), ["refuse", false]);
     machine.apply(log.entry(payload));
     assertEquals(verdicts(), [0, true]);

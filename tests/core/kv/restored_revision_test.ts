@@ -56,10 +56,10 @@ Deno.test("revisions grow across restores that follow within a millisecond, whic
   const stores = [original()];
   for (const [step, from] of [0, 0, 2, 2, 4, 0, 5].entries()) {
     const restored = new Leader(stores[from]).maintain(DATE_MS + step);
-    assertEquals(
-      [restored.machine.revision, restored.machine.isOpening],
-      [(DATE_MS + step) * 1_000, false],
-    );
+    assertEquals([restored.machine.revision, restored.machine.isOpening], [
+      (DATE_MS + step) * 1_000,
+      false,
+    ]);
     assertGreater(restored.machine.revision, stores.at(-1)!.machine.revision);
     stores.push(restored.apply(PUT).apply(PUT));
   }

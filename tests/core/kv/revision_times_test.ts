@@ -35,10 +35,11 @@ Deno.test("revisionAt and timeOf map between times and revisions, also after a s
   assertEquals(restored(machine.snapshot()).memory, machine.memory);
   log.apply(machine, { kind: "compact", revision: 3 });
   const { times } = machine.view();
-  assertEquals(
-    [times.revisionAt(5_000), times.revisionAt(8_999), times.earliestMs],
-    [undefined, 3, 5_001],
-  );
+  assertEquals([times.revisionAt(5_000), times.revisionAt(8_999), times.earliestMs], [
+    undefined,
+    3,
+    5_001,
+  ]);
 });
 
 Deno.test("revision timestamps are stored and counted as history memory only from version 4 on", () => {

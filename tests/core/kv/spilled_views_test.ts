@@ -157,12 +157,10 @@ Deno.test(
         const keys = history.keysAt(revision)!;
         for (const event of history.events({ revision, keys, previous: "first" })) {
           if (event instanceof Promise) yield event;
-          else {
-            records.push(
+          else {records.push(
               ...event.kind === "put" ? [event.record] : [],
               ...[event.before ?? []].flat(),
-            );
-          }
+            );}
         }
       }
       return summaryOf(records);

@@ -115,10 +115,11 @@ Deno.test("a follower that wrongly suspects its leader has its pre-vote rejected
   const harness = voter().receive("n2", heartbeat(3));
   harness.node.onPeerDown("n2" as NodeId);
   harness.wait(100).receive("n3", preVote(3, false)).receive("n2", heartbeat(3));
-  assertEquals(
-    [harness.node.role, harness.node.leaderId, harness.node.term === 3],
-    ["follower", "n2" as NodeId, true],
-  );
+  assertEquals([harness.node.role, harness.node.leaderId, harness.node.term === 3], [
+    "follower",
+    "n2" as NodeId,
+    true,
+  ]);
 });
 
 /** A node that asks for pre-votes, its log as long as that of {@linkcode voter}. */
@@ -131,27 +132,27 @@ function preCandidate(id: string): RaftHarness {
 // [E-15]
 Deno.test("of two competing pre-candidates with equal logs, the one with the larger id becomes a follower", () => {
   const later = preCandidate("n3").receive("n2", preVoteRequest(4, [3, 2]));
-  assertEquals(
-    [later.node.role, later.take()],
-    ["follower", ["n2 <- pre_vote_response t4 granted"]],
-  );
+  assertEquals([later.node.role, later.take()], [
+    "follower",
+    ["n2 <- pre_vote_response t4 granted"],
+  ]);
   later.receive("n2", preVote(4, true));
   assertEquals(later.node.role, "follower");
   const earlier = preCandidate("n1").receive("n2", preVoteRequest(4, [3, 2]));
-  assertEquals(
-    [earlier.node.role, earlier.take()],
-    ["pre_candidate", ["n2 <- pre_vote_response t4 granted"]],
-  );
+  assertEquals([earlier.node.role, earlier.take()], [
+    "pre_candidate",
+    ["n2 <- pre_vote_response t4 granted"],
+  ]);
 });
 
 // [E-15]
 Deno.test("of two competing pre-candidates, the one with the less up-to-date log becomes a follower", () => {
   assertEquals(preCandidate("n1").receive("n2", preVoteRequest(4, [4, 2])).node.role, "follower");
   const ahead = preCandidate("n3").receive("n2", preVoteRequest(4, [2, 2]));
-  assertEquals(
-    [ahead.node.role, ahead.take()],
-    ["pre_candidate", ["n2 <- pre_vote_response t3 refused"]],
-  );
+  assertEquals([ahead.node.role, ahead.take()], [
+    "pre_candidate",
+    ["n2 <- pre_vote_response t3 refused"],
+  ]);
 });
 
 // [E-15]

@@ -186,10 +186,11 @@ Deno.test("a pre-vote is rejected for a stale log, for a term that is not higher
 Deno.test("a pre-candidate keeps its term and vote", () => {
   const harness = voter("n2");
   while (harness.node.role !== "pre_candidate") harness.wait(50);
-  assertEquals(
-    [harness.node.term === 3, harness.node.votedFor, harness.batch],
-    [true, "n2" as NodeId, null],
-  );
+  assertEquals([harness.node.term === 3, harness.node.votedFor, harness.batch], [
+    true,
+    "n2" as NodeId,
+    null,
+  ]);
   assertEquals(harness.take(), [
     "n2 <- pre_vote_request t4 last=3/2",
     "n3 <- pre_vote_request t4 last=3/2",
@@ -217,10 +218,11 @@ Deno.test("a pre-candidate adopts the higher term of a pre-vote rejection (E15)"
   const harness = voter();
   while (harness.node.role !== "pre_candidate") harness.wait(50);
   harness.receive("n2", preVote(8, false));
-  assertEquals(
-    [harness.node.role, harness.node.term === 8, harness.node.votedFor],
-    ["follower", true, null],
-  );
+  assertEquals([harness.node.role, harness.node.term === 8, harness.node.votedFor], [
+    "follower",
+    true,
+    null,
+  ]);
 });
 
 // [E-9]
@@ -313,10 +315,11 @@ Deno.test("responses and requests of an earlier term change nothing", () => {
   const harness = new RaftHarness({ term: 3, log: [1] }).becomeLeader().sync().quiet();
   harness.receive("n2", accepted(3, 2), heartbeatAnswer(3, 9), vote(3, true), preVote(3, true));
   harness.receive("n2", rejected(3, { index: 1, hint: [0, 0] }), timeoutNow(3));
-  assertEquals(
-    [harness.node.role, harness.node.commitIndex === 0, harness.take()],
-    ["leader", true, [] as string[]],
-  );
+  assertEquals([harness.node.role, harness.node.commitIndex === 0, harness.take()], [
+    "leader",
+    true,
+    [] as string[],
+  ]);
 });
 
 // [T-1]

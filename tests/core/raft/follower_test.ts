@@ -46,10 +46,10 @@ Deno.test("the commit index never exceeds the last entry that the request has ma
   harness.receive("n2", append(3, { previous: [1, 1], entries: [], commit: 4 }));
   assertEquals([harness.node.commitIndex === 1, harness.committed.length], [true, 1]);
   harness.receive("n2", append(3, { previous: [1, 1], entries: [3], commit: 4 }));
-  assertEquals(
-    [harness.node.commitIndex === 2, harness.committed.map(({ term }) => term === 3)],
-    [true, [false, true]],
-  );
+  assertEquals([harness.node.commitIndex === 2, harness.committed.map(({ term }) => term === 3)], [
+    true,
+    [false, true],
+  ]);
 });
 
 Deno.test("a node stops if its log lacks entries that it has acknowledged", () => {
@@ -73,10 +73,9 @@ Deno.test("entries up to the commit index are skipped, not compared (R3)", () =>
   const harness = follower([1, 3, 3]);
   harness.receive("n2", append(3, { previous: [3, 3], commit: 3 })).quiet();
   harness.receive("n2", append(3, { previous: [0, 0], entries: [1] }));
-  assertEquals(
-    [harness.terms(), harness.take()],
-    [[1, 3, 3], ["n2 <- append_accepted t3 match=3"]],
-  );
+  assertEquals([harness.terms(), harness.take()], [[1, 3, 3], [
+    "n2 <- append_accepted t3 match=3",
+  ]]);
 });
 
 // [R-3]

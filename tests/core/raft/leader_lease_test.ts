@@ -210,12 +210,9 @@ Deno.test("a follower that loses its connection to the leader neither grants a p
   const harness = promised();
   harness.node.onPeerDown(n2);
   harness.wait(950).receive("n3", preVoteRequest(4, [9, 9]));
-  assertEquals(
-    [harness.node.role, harness.take()],
-    ["follower", [
-      "n3 <- pre_vote_response t3 refused",
-    ]],
-  );
+  assertEquals([harness.node.role, harness.take()], ["follower", [
+    "n3 <- pre_vote_response t3 refused",
+  ]]);
   assertEquals(harness.wait(150).node.role, "pre_candidate");
 });
 

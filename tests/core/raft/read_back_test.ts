@@ -144,10 +144,9 @@ Deno.test("a committed entry that turns out corrupt is repaired before it is app
   for (const [name, repair] of Object.entries(repairs)) {
     const harness = replaying();
     endRead(harness, losing(3));
-    assertEquals(
-      [indexesOf(harness.committed), harness.node.repair.lost],
-      [[1, 2], [position([3, 1])]],
-    );
+    assertEquals([indexesOf(harness.committed), harness.node.repair.lost], [[1, 2], [
+      position([3, 1]),
+    ]]);
     harness.tasks = [];
     repair(harness);
     assertEquals(harness.drain().batch?.repairs, entries(2, [1]), name);
@@ -232,11 +231,8 @@ Deno.test("the history of a snapshot does not depend on which entries are in mem
     if (harness.tasks.length > 0) endRead(harness, stored);
     return harness.node.historyAt(8 as LogIndex);
   });
-  assertEquals(
-    [small, small?.sinceMs, small?.terms.map(({ timeMs }) => timeMs)],
-    [large, 2, [
-      4,
-      6,
-    ]],
-  );
+  assertEquals([small, small?.sinceMs, small?.terms.map(({ timeMs }) => timeMs)], [large, 2, [
+    4,
+    6,
+  ]]);
 });

@@ -160,10 +160,11 @@ Deno.test("a corrupt configuration applies again once it is repaired", () => {
 Deno.test("corrupt entries that a snapshot covers need no repair", () => {
   const stored = withLost(entries(0, [1, 1, 1, 1]), [2]);
   const harness = new RaftHarness({ term: 3, base: [0, 0], snapshot: snapshot([3, 1]), stored });
-  assertEquals(
-    [harness.node.repair.isWhole, harness.terms(3), stored.filter(isCorrupt).length],
-    [true, [1, 1], 1],
-  );
+  assertEquals([harness.node.repair.isWhole, harness.terms(3), stored.filter(isCorrupt).length], [
+    true,
+    [1, 1],
+    1,
+  ]);
   assertEquals(harness.becomeLeader().node.role, "leader");
 });
 

@@ -170,10 +170,12 @@ Deno.test("installing a snapshot replaces the whole log if the log lacks the sna
   harness.node.onInstalled({ meta: snapshot([9, 2]), ok: true });
   assertEquals(harness.drain().take(), ["n2 <- snapshot_response t2 index=9 installed"]);
   const { node } = harness;
-  assertEquals(
-    [node.lastIndex, node.commitIndex, node.durableIndex, node.snapshotIndex],
-    [9, 9, 9, 9],
-  );
+  assertEquals([node.lastIndex, node.commitIndex, node.durableIndex, node.snapshotIndex], [
+    9,
+    9,
+    9,
+    9,
+  ]);
 });
 
 // [S-5]
@@ -181,10 +183,11 @@ Deno.test("installing a snapshot keeps later entries if the log contains the sna
   const harness = followerWithStaged([3, 1]);
   harness.node.onInstalled({ meta: snapshot([3, 1]), ok: true });
   harness.drain();
-  assertEquals(
-    [harness.node.lastIndex, harness.node.commitIndex, harness.node.durableIndex],
-    [5, 3, 5],
-  );
+  assertEquals([harness.node.lastIndex, harness.node.commitIndex, harness.node.durableIndex], [
+    5,
+    3,
+    5,
+  ]);
   assertEquals(harness.terms(3), [1, 1, 1]);
 });
 
@@ -193,10 +196,11 @@ Deno.test("entries after an installed snapshot are removed if the log conflicts 
   const harness = followerWithStaged([3, 2]);
   harness.node.onInstalled({ meta: snapshot([3, 2]), ok: true });
   harness.drain();
-  assertEquals(
-    [harness.node.lastIndex, harness.node.commitIndex, harness.node.durableIndex],
-    [3, 3, 3],
-  );
+  assertEquals([harness.node.lastIndex, harness.node.commitIndex, harness.node.durableIndex], [
+    3,
+    3,
+    3,
+  ]);
   assertEquals(harness.terms(3), [2]);
 });
 

@@ -39,10 +39,10 @@ Deno.test("a leader delays the heartbeat with a new commit index until its curre
   const harness = writing();
   const { lastIndex, replica: { term } } = harness;
   harness.receive("n2", accepted(term, lastIndex)).receive("n3", accepted(term, lastIndex));
-  assertEquals(
-    [harness.replica.status().commitIndex, harness.take("heartbeat_request")],
-    [lastIndex, []],
-  );
+  assertEquals([harness.replica.status().commitIndex, harness.take("heartbeat_request")], [
+    lastIndex,
+    [],
+  ]);
   harness.sync();
   assertEquals(harness.take("heartbeat_request").map(({ commitIndex }) => commitIndex), [
     lastIndex,

@@ -268,10 +268,11 @@ Deno.test("a stopping node fails both queued and new requests with stopping", ()
   const waiting = harness.propose("a");
   harness.step({ kind: "stop" });
   const late = harness.propose("b");
-  assertEquals(
-    [harness.end(waiting), harness.end(late), harness.end(harness.read())],
-    ["stopping", "stopping", "stopping"],
-  );
+  assertEquals([harness.end(waiting), harness.end(late), harness.end(harness.read())], [
+    "stopping",
+    "stopping",
+    "stopping",
+  ]);
 });
 
 // [T-4]

@@ -58,10 +58,11 @@ Deno.test("a follower gets a read index from its leader and serves the read afte
 // [Q-3]
 Deno.test("reads that arrive together share one read index request", () => {
   const harness = follower();
-  harness.replica.step(
-    { monotonicMs: 0, wallMs: 0 },
-    { kind: "read", requestId: 91, deadlineMs: 900 },
-  );
+  harness.replica.step({ monotonicMs: 0, wallMs: 0 }, {
+    kind: "read",
+    requestId: 91,
+    deadlineMs: 900,
+  });
   harness.read();
   const questions = harness.take("read_index_request");
   assertEquals(questions.length, 1);
@@ -146,10 +147,10 @@ Deno.test("a read index request rejected by a non-leader is sent to the next lea
   harness.receive("n2", heartbeat(3));
   assertEquals(harness.take("read_index_request"), []);
   harness.receive("n3", heartbeat(4));
-  assertEquals(
-    [harness.take("read_index_request").length, harness.sent.at(-1)?.to],
-    [1, "n3" as NodeId],
-  );
+  assertEquals([harness.take("read_index_request").length, harness.sent.at(-1)?.to], [
+    1,
+    "n3" as NodeId,
+  ]);
 });
 
 // [Q-4]
@@ -271,10 +272,11 @@ Deno.test("a follower's read index request allows the lease only if none of its 
   assertEquals([question!.lease, harness.end(requestId)], [true, "readable"]);
   const [shared] = harness.take("read_index_request");
   answer(harness, shared!.requestId, 1);
-  assertEquals(
-    [shared!.lease, harness.end(strict), harness.end(late)],
-    [false, "readable", "readable"],
-  );
+  assertEquals([shared!.lease, harness.end(strict), harness.end(late)], [
+    false,
+    "readable",
+    "readable",
+  ]);
 });
 
 // [Q-7]

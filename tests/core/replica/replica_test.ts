@@ -36,10 +36,10 @@ Deno.test("each member gets one status request at a time, however many clients w
   const status = harness.replica.status();
   harness.receive("n2", { type: "status_response", requestId: toN2!.requestId, status });
   harness.receive("n3", { type: "status_response", requestId: toN3!.requestId, status });
-  assertEquals(
-    [others, requestIds.filter((requestId) => statusOf(harness, requestId) === null)],
-    [[], []],
-  );
+  assertEquals([others, requestIds.filter((requestId) => statusOf(harness, requestId) === null)], [
+    [],
+    [],
+  ]);
   harness.askStatus();
   assertEquals(harness.take("status_request").length, 2);
 });

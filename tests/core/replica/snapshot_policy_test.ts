@@ -143,10 +143,10 @@ Deno.test("onSaved allows log compaction up to the second-newest snapshot", () =
 // [S-3]
 Deno.test("the next snapshot is postponed, up to a limit, while an older snapshot is being sent to a follower", () => {
   const policy = see(new SnapshotPolicy(100, null, late), 3);
-  assertEquals(
-    [policy.isDue(NOTHING, at(0)), policy.isDue(OLDER_IN_TRANSFER, at(0))],
-    [true, false],
-  );
+  assertEquals([policy.isDue(NOTHING, at(0)), policy.isDue(OLDER_IN_TRANSFER, at(0))], [
+    true,
+    false,
+  ]);
   assertEquals(see(policy, 20).isDue(OLDER_IN_TRANSFER, at(0)), true);
 });
 

@@ -116,10 +116,9 @@ Deno.test("a follower whose log has outgrown its snapshot acknowledges no entrie
   harness.receive("n2", append(1, { previous: [0, 0], entries: Array(40).fill(1) }));
   harness.sent = [];
   harness.follow(1);
-  assertEquals(
-    [harness.written, harness.sent.map(({ message }) => message.type)],
-    [[], ["heartbeat_response"]],
-  );
+  assertEquals([harness.written, harness.sent.map(({ message }) => message.type)], [[], [
+    "heartbeat_response",
+  ]]);
   harness.step({ kind: "snapshot_progress", writtenBytes: 2_000 });
   assertEquals(harness.take("append_accepted"), [accepted(1, 40)]);
 });

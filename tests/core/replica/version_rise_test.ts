@@ -47,12 +47,9 @@ Deno.test("a leader holds its own clients' and forwarded commands until it has a
 Deno.test("a held command fails without an entry if the rise does not commit by its deadline", () => {
   const harness = outdated().elect();
   const request = harness.propose("late", 300);
-  assertEquals(
-    [harness.wait(400).end(request), commandsOf(harness)],
-    ["overloaded", [
-      "version 11",
-    ]],
-  );
+  assertEquals([harness.wait(400).end(request), commandsOf(harness)], ["overloaded", [
+    "version 11",
+  ]]);
 });
 
 // [P-12]

@@ -58,15 +58,12 @@ function linkOf(port: number): ReadableWritablePair<Uint8Array, Uint8Array> {
       queue.enqueue({ chunk, dueMs: sentMs + delayMs });
     },
   });
-  const exit = new TransformStream<Queued, Uint8Array>(
-    {
-      async transform({ chunk, dueMs }, queue) {
-        const waitMs = dueMs - performance.now();
-        if (slowness() !== null && waitMs > 0) await delay(waitMs);
-        queue.enqueue(chunk);
-      },
+  const exit = new TransformStream<Queued, Uint8Array>({
+    async transform({ chunk, dueMs }, queue) {
+      const waitMs = dueMs - performance.now();
+      if (slowness() !== null && waitMs > 0) await delay(waitMs);
+      queue.enqueue(chunk);
     },
-    { highWaterMark: CHUNKS_MAX },
-  );
+  }, { highWaterMark: CHUNKS_MAX });
   return { writable: entry.writable, readable: entry.readable.pipeThrough(exit) };
 }

@@ -23,13 +23,10 @@ function portOf(sites: readonly [InProcessCluster, ...InProcessCluster[]]) {
   const write = (all: readonly InProcessCluster[]) =>
     site.files.write("cas", all.map((each) => each.read("ca.crt")).join("\n"));
   write(sites);
-  const credentials = new Credentials(
-    {
-      secret: null,
-      tls: { cert: file("n1.crt"), key: file("n1.key"), ca: file("cas"), mode: "mutual" },
-    },
-    { clock: systemHost.clock },
-  );
+  const credentials = new Credentials({
+    secret: null,
+    tls: { cert: file("n1.crt"), key: file("n1.key"), ca: file("cas"), mode: "mutual" },
+  }, { clock: systemHost.clock });
   const sockets = new PeerDialerAndAcceptor(credentials, systemHost);
   const events = { onOpen() {}, onClose() {} };
   const listener = listen({

@@ -74,10 +74,10 @@ Deno.test("a write with an idempotency key is replayed for the same token from a
   assertEquals(store.send(VOUCHED.member, named), "permission_denied");
   // The hash of a request can be matched on purpose, so the same hash is not enough.
   store.machine = restored(snapshotBytes(store.machine));
-  assertEquals(
-    [store.send(VOUCHED.root, named), store.send("h", named)],
-    ["idempotency_key_reused", "replayed"],
-  );
+  assertEquals([store.send(VOUCHED.root, named), store.send("h", named)], [
+    "idempotency_key_reused",
+    "replayed",
+  ]);
 });
 
 Deno.test("recreating a deleted role does not restore the permissions of the tokens that had it", () => {

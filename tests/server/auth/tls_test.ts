@@ -121,13 +121,10 @@ Deno.test("invalid TLS settings fail startup with a ConfigError that names the f
 Deno.test("the listener closes connections with a stalled TLS handshake or a client that never reads the response", async () => {
   await using site = new InProcessCluster();
   const file = (name: string) => ({ path: site.path(name), source: name });
-  using credentials = new Credentials(
-    {
-      secret: null,
-      tls: { cert: file("n1.crt"), key: file("n1.key"), ca: null, mode: "required" },
-    },
-    { clock: systemHost.clock },
-  );
+  using credentials = new Credentials({
+    secret: null,
+    tls: { cert: file("n1.crt"), key: file("n1.key"), ca: null, mode: "required" },
+  }, { clock: systemHost.clock });
   let sentMebibytes = 0;
   const cancelled = Promise.withResolvers<void>();
   const body = new ReadableStream<Uint8Array>({

@@ -121,10 +121,10 @@ Deno.test("Maintenance.Snapshot streams a backup with etcd's padding and SHA-256
   assertEquals(results.findIndex((each) => each.remaining_bytes === undefined), results.length - 1);
   const file = concatBytes(results.map(({ blob }) => Uint8Array.fromBase64(blob)));
   const sha256Of = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest("hex");
-  assertEquals(
-    [file.length % 512, file.subarray(-32).toHex()],
-    [32, sha256Of(file.subarray(0, -32))],
-  );
+  assertEquals([file.length % 512, file.subarray(-32).toHex()], [
+    32,
+    sha256Of(file.subarray(0, -32)),
+  ]);
 
   const path = site.path("etcd.db");
   const inspect = (bytes: Uint8Array) => {

@@ -133,10 +133,11 @@ Deno.test("memory size flags accept binary units like MiB and reject other forma
     "quota-bytes": "64MiB",
     "history-bytes-max": "1KiB",
   });
-  assertEquals(
-    [config.memoryBytes, config.quotaBytes, config.historyBytesMax],
-    [2 ** 31, 2 ** 26, 1_024],
-  );
+  assertEquals([config.memoryBytes, config.quotaBytes, config.historyBytesMax], [
+    2 ** 31,
+    2 ** 26,
+    1_024,
+  ]);
   for (const size of ["64MB", "1.5GiB", "MiB", "-1GiB", "1KiB", "9TiB"]) {
     assertThrows(() => load({ "quota-bytes": size }), Error, "KiB, MiB, GiB or TiB");
   }

@@ -74,17 +74,13 @@ class Subject {
   send(names: string, command: Command, { token = "app", ...options }: Sending = {}): void {
     for (const name of names.split(" ")) {
       const caller = { ...ANONYMOUS, credential: token.padEnd(32), requestId: `<${name}>` };
-      this.#proposer.propose(
-        command,
-        { timeoutMs: 5_000, caller, ...options },
-        {
-          resolve: () => this.ended.push(name),
-          reject: (thrown) => {
-            const { code, outcome } = thrown as ApiError;
-            this.ended.push(`${name} ${code} ${outcome}`);
-          },
+      this.#proposer.propose(command, { timeoutMs: 5_000, caller, ...options }, {
+        resolve: () => this.ended.push(name),
+        reject: (thrown) => {
+          const { code, outcome } = thrown as ApiError;
+          this.ended.push(`${name} ${code} ${outcome}`);
         },
-      );
+      });
     }
   }
 

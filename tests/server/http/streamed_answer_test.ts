@@ -25,17 +25,14 @@ class Pieces {
   readonly body: ReadableStream<Uint8Array>;
 
   constructor(count: number, failAt = Infinity) {
-    this.body = new ReadableStream(
-      {
-        pull: (controller) => {
-          if (this.made === failAt) throw new Error("The source broke");
-          if (this.made === count) return controller.close();
-          controller.enqueue(new Uint8Array(PIECE_BYTES).fill(this.made++));
-        },
-        cancel: () => void (this.isCancelled = true),
+    this.body = new ReadableStream({
+      pull: (controller) => {
+        if (this.made === failAt) throw new Error("The source broke");
+        if (this.made === count) return controller.close();
+        controller.enqueue(new Uint8Array(PIECE_BYTES).fill(this.made++));
       },
-      { highWaterMark: 0 },
-    );
+      cancel: () => void (this.isCancelled = true),
+    }, { highWaterMark: 0 });
   }
 }
 

@@ -47,11 +47,9 @@ Deno.test("a watch emits one message with all matching events for each revision,
   assertEquals(await next(), { type: "bookmark", revision: 1 });
   await put(app, "a1");
   await put(app, "b1");
-  const success = [
-    { put: { key: "a2", value: 2 } },
-    { delete: { key: "a1" } },
-    { put: { key: "b2", value: 2 } },
-  ];
+  const success = [{ put: { key: "a2", value: 2 } }, { delete: { key: "a1" } }, {
+    put: { key: "b2", value: 2 },
+  }];
   await app.request("/v1/txn", { method: "POST", body: JSON.stringify({ success }) });
   const a1 = { key: "a1", value: 1, createRevision: 2, modRevision: 2, version: 1 };
   const a2 = { key: "a2", value: 2, createRevision: 4, modRevision: 4, version: 1 };

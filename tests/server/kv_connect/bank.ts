@@ -30,10 +30,10 @@ export class Bank {
     this.#isOpen = false;
     await Promise.all(this.#workers);
     const balances = await Array.fromAsync(this.#kv.list<number>({ prefix: ["account"] }));
-    assertEquals(
-      [balances.length > 0, balances.reduce((sum, { value }) => sum + value, 0)],
-      [true, 0],
-    );
+    assertEquals([balances.length > 0, balances.reduce((sum, { value }) => sum + value, 0)], [
+      true,
+      0,
+    ]);
     const receipts = this.#kv.list<Deno.KvU64>({ prefix: ["receipt"] }, { batchSize: 500 });
     const counts = new Map(
       await Array.fromAsync(receipts, ({ key, value }) => [key[1], Number(value.value)] as const),
@@ -50,10 +50,10 @@ export class Bank {
       try {
         const atomic = this.#kv.atomic().sum(["receipt", id], 1n);
         if (transfers) {
-          const [from, to] = await this.#kv.getMany<[number, number]>([
-            ["account", id % ACCOUNTS],
-            ["account", (id + 3) % ACCOUNTS],
-          ]);
+          const [from, to] = await this.#kv.getMany<[number, number]>([["account", id % ACCOUNTS], [
+            "account",
+            (id + 3) % ACCOUNTS,
+          ]]);
           atomic.check(from, to).set(from.key, (from.value ?? 0) - id).set(
             to.key,
             (to.value ?? 0) + id,

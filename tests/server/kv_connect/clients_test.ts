@@ -97,10 +97,11 @@ Deno.test(
     const watch = kv.watch<[unknown[]]>([["node"]]).getReader();
     for (const { value } of [await kv.get<unknown[]>(["node"]), (await watch.read()).value![0]]) {
       const [bytes, numbers, error] = value!;
-      assertEquals(
-        [bytes, numbers, (error as Error).cause],
-        [Uint8Array.of(1), Int16Array.of(-2), 3],
-      );
+      assertEquals([bytes, numbers, (error as Error).cause], [
+        Uint8Array.of(1),
+        Int16Array.of(-2),
+        3,
+      ]);
     }
     await watch.cancel();
   },

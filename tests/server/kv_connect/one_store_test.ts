@@ -43,10 +43,10 @@ Deno.test("the native API reads Deno KV writes as text keys and JSON values, als
     const revision = parseInt((await kv.set(key, value)).versionstamp.slice(0, 16), 16);
     await kv.delete(key);
     const found = await store.get(`deno/app/${text}`, { revision });
-    assertEquals(
-      [found?.value, found?.modRevision],
-      [json instanceof Uint8Array ? json.toBase64() : json, revision],
-    );
+    assertEquals([found?.value, found?.modRevision], [
+      json instanceof Uint8Array ? json.toBase64() : json,
+      revision,
+    ]);
   }
   assertStringIncludes(
     await (await fetch(`${node.url}/metrics`)).text(),
@@ -95,11 +95,10 @@ Deno.test("the longest keys, the largest writes and shared object references sur
   const shared = { a: 1 };
   await kv.set(["shared"], [shared, shared]);
   for (
-    const key of [
-      Array(2_048).fill(0n),
-      [" ".repeat(2_046)],
-      ["k".repeat(2_046), kv.commitVersionstamp()],
-    ]
+    const key of [Array(2_048).fill(0n), [" ".repeat(2_046)], [
+      "k".repeat(2_046),
+      kv.commitVersionstamp(),
+    ]]
   ) await kv.set(key, new Date(1));
   // As JSON they would be six times as large.
   const atomic = kv.atomic();

@@ -52,10 +52,11 @@ Deno.test("the metadata exchange picks the highest common protocol version and r
   const open = async (name: string, body = "") => await (await post(node, [name, body])).json();
   const [first, second] = [await open("app"), await open("app", '{"supportedVersions":[1,2,9]}')];
   assertEquals([first.version, first.endpoints[0].url], [1, `${node.url}/deno/app`]);
-  assertEquals(
-    [second.version, second.endpoints[0].url, second.databaseId],
-    [2, "./../deno/app", first.databaseId],
-  );
+  assertEquals([second.version, second.endpoints[0].url, second.databaseId], [
+    2,
+    "./../deno/app",
+    first.databaseId,
+  ]);
   assertNotEquals((await open("other")).databaseId, first.databaseId);
 });
 

@@ -94,13 +94,10 @@ async function withCertificates() {
   await loadSignatureLibraries();
   const site = new InProcessCluster();
   const file = (name: string) => ({ path: site.path(name), source: name });
-  const credentials = new Credentials(
-    {
-      secret: null,
-      tls: { cert: file("n1.crt"), key: file("n1.key"), ca: file("ca.crt"), mode: "optional" },
-    },
-    { clock: systemHost.clock },
-  );
+  const credentials = new Credentials({
+    secret: null,
+    tls: { cert: file("n1.crt"), key: file("n1.key"), ca: file("ca.crt"), mode: "optional" },
+  }, { clock: systemHost.clock });
   const caCerts = [Deno.readTextFileSync(site.path("ca.crt"))];
   return {
     credentials,

@@ -128,8 +128,8 @@ Deno.test("pipelined large responses yield to other scheduled work after one adm
   let handledBefore = Infinity;
   systemHost.scheduler.defer(() => handledBefore = handled, "prompt");
   await writesAfter([request("GET /").repeat(20)], () => ok(`${handled++}`.repeat(70_000)));
-  assertEquals(
-    [handledBefore, handled],
-    [1 + UNQUEUED_COST_PER_POLL_MAX / ADMITTED_COST_PER_SLICE_MAX, 20],
-  );
+  assertEquals([handledBefore, handled], [
+    1 + UNQUEUED_COST_PER_POLL_MAX / ADMITTED_COST_PER_SLICE_MAX,
+    20,
+  ]);
 });

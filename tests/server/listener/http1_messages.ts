@@ -22,10 +22,13 @@ const lineEnd = mostly(["\r\n"], ["\n", "\r", "\r\r\n", "\n\r\n", "\r\n ", " \r\
 
 const requestLine = joined(
   mostly(["", "", "\r\n"], ["\n", " ", "\r"]),
-  mostly(
-    ["GET", "PUT", "POST", "HEAD", "DELETE", "OPTIONS"],
-    ["get", "BREW", "CONNECT", "G(T", ""],
-  ),
+  mostly(["GET", "PUT", "POST", "HEAD", "DELETE", "OPTIONS"], [
+    "get",
+    "BREW",
+    "CONNECT",
+    "G(T",
+    "",
+  ]),
   mostly([" "], ["  ", "\t", ""]),
   mostly(
     ["/", "/a", "/a?b=c", "/%2f?", "http://i:1/a?b", "http://i", "/kv/../a", "/a?b=%00&c+d"],
@@ -79,33 +82,19 @@ const BODIES: Texts = [
 
 const bodyByLength = fc.constantFrom(...BODIES).chain((body) => {
   const size = body.length;
-  return mostly(
-    [`${size}`, `0${size}`],
-    [
-      ...[
-        `+${size}`,
-        `-${size}`,
-        `0x${size}`,
-        `${size}.0`,
-        `${size}, ${size}`,
-        `${size}\r\n 1`,
-        "",
-      ],
-      ...[`${size}\r\nContent-Length: ${size}`, `${size + 1}`, `${2n ** 64n + BigInt(size)}`],
-    ],
-  ).map((length) => `Content-Length: ${length}\r\n\r\n${body}`);
+  return mostly([`${size}`, `0${size}`], [
+    ...[`+${size}`, `-${size}`, `0x${size}`, `${size}.0`, `${size}, ${size}`, `${size}\r\n 1`, ""],
+    ...[`${size}\r\nContent-Length: ${size}`, `${size + 1}`, `${2n ** 64n + BigInt(size)}`],
+  ]).map((length) => `Content-Length: ${length}\r\n\r\n${body}`);
 });
 
 const chunk = fc.constantFrom(...BODIES.slice(1)).chain((body) => {
   const size = body.length.toString(16);
   return joined(
-    mostly(
-      [size, size.toUpperCase(), `0${size}`],
-      [
-        ...[`+${size}`, `-${size}`, `0x${size}`, ` ${size}`, `${size} `, `f${size}`, ""],
-        `1${"0".repeat(16 - size.length)}${size}`,
-      ],
-    ),
+    mostly([size, size.toUpperCase(), `0${size}`], [
+      ...[`+${size}`, `-${size}`, `0x${size}`, ` ${size}`, `${size} `, `f${size}`, ""],
+      `1${"0".repeat(16 - size.length)}${size}`,
+    ]),
     mostly(["", "", ";a", ";a=b", ';a="b c"'], [";", " ;a", "; a", ";a b", ";\xe9", ";\0"]),
     lineEnd,
     fc.constant(body),
@@ -114,25 +103,23 @@ const chunk = fc.constantFrom(...BODIES.slice(1)).chain((body) => {
 });
 
 const bodyInChunks = joined(
-  mostly(
-    ["Transfer-Encoding: chunked\r\n", "transfer-encoding:Chunked\r\n"],
-    [
-      "Transfer-Encoding: gzip, chunked\r\n",
-      "Transfer-Encoding: chunked, identity\r\n",
-      "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n",
-      "Transfer-Encoding: chunked\r\nContent-Length: 3\r\n",
-      "Transfer-Encoding : chunked\r\n",
-      "Transfer-Encoding:\x0bchunked\r\n",
-    ],
-  ),
+  mostly(["Transfer-Encoding: chunked\r\n", "transfer-encoding:Chunked\r\n"], [
+    "Transfer-Encoding: gzip, chunked\r\n",
+    "Transfer-Encoding: chunked, identity\r\n",
+    "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n",
+    "Transfer-Encoding: chunked\r\nContent-Length: 3\r\n",
+    "Transfer-Encoding : chunked\r\n",
+    "Transfer-Encoding:\x0bchunked\r\n",
+  ]),
   fc.constant("\r\n"),
   several(chunk),
   mostly(["0", "00", "0;a"], ["", "-0", "0 "]),
   lineEnd,
-  mostly(
-    ["", "", "X: 1\r\n"],
-    ["X\r\n", "Content-Length: 1\r\n", "Transfer-Encoding: chunked\r\n"],
-  ),
+  mostly(["", "", "X: 1\r\n"], [
+    "X\r\n",
+    "Content-Length: 1\r\n",
+    "Transfer-Encoding: chunked\r\n",
+  ]),
   lineEnd,
 );
 

@@ -220,15 +220,12 @@ Deno.test("a request reset by RST_STREAM in mid-body never reaches the handler",
 
 Deno.test("a streamed response obeys flow control, and a client that never opens its window is disconnected", async () => {
   let parts = 0;
-  const body = new ReadableStream<Uint8Array>(
-    {
-      pull: (controller) => {
-        parts++;
-        controller.enqueue(new Uint8Array(PART_BYTES));
-      },
+  const body = new ReadableStream<Uint8Array>({
+    pull: (controller) => {
+      parts++;
+      controller.enqueue(new Uint8Array(PART_BYTES));
     },
-    { highWaterMark: 0 },
-  );
+  }, { highWaterMark: 0 });
   const left = Promise.withResolvers<void>();
   const limits = { ...LISTENER_LIMITS, answerMsMax: 100 };
   const listener = listen({ ...OPTIONS, limits, handle: () => ok(body) });

@@ -29,13 +29,10 @@ async function serve(onMessage: OnMessage = () => {}) {
   await loadSignatureLibraries();
   const site = new InProcessCluster();
   const file = (name: string) => ({ path: site.path(name), source: name });
-  const credentials = new Credentials(
-    {
-      secret: null,
-      tls: { cert: file("n1.crt"), key: file("n1.key"), ca: file("ca.crt"), mode: "mutual" },
-    },
-    { clock: systemHost.clock },
-  );
+  const credentials = new Credentials({
+    secret: null,
+    tls: { cert: file("n1.crt"), key: file("n1.key"), ca: file("ca.crt"), mode: "mutual" },
+  }, { clock: systemHost.clock });
   const peers = { opened: 0, closed: 0 };
   const listener = listen({
     host: systemHost,

@@ -155,13 +155,10 @@ Deno.test("entries and snapshots match golden bytes", () => {
 
 Deno.test("loading an old snapshot raises no version, and neither does saving it again", () => {
   for (
-    const [hex, versions] of [
-      [SNAPSHOT_OF_VERSION_1, [1, 1]],
-      [SNAPSHOT_OF_VERSION_7, [
-        7,
-        2,
-      ]],
-    ] as const
+    const [hex, versions] of [[SNAPSHOT_OF_VERSION_1, [1, 1]], [SNAPSHOT_OF_VERSION_7, [
+      7,
+      2,
+    ]]] as const
   ) {
     let slices: Iterable<Uint8Array> = [Uint8Array.fromHex(hex)];
     for (let loads = 0; loads < 2; loads++) {

@@ -194,10 +194,10 @@ Deno.test("a leadership transfer that another member wins returns 503 not_taken_
   service.newLeader = "n2";
   const answer = await request("/cluster/leader", { method: "POST", body: '{"member":"n3"}' });
   const { error } = await assertFailure(answer, 503, "not_taken_over");
-  assertEquals(
-    [error.message, error.outcome],
-    ["n2 won the election in term 8, and leads.", "unknown"],
-  );
+  assertEquals([error.message, error.outcome], [
+    "n2 won the election in term 8, and leads.",
+    "unknown",
+  ]);
 });
 
 Deno.test("a transfer that its target does not take over names that member, not all voters", () => {

@@ -26,15 +26,12 @@ Deno.test(
     const [traceId, parentSpanId] = ["0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"];
     // The client does not record this trace, so the node exports no span of it.
     await put({ url }, { traceparent: `00-${"1".repeat(32)}-${parentSpanId}-00` });
-    const revision = await put(
-      { url },
-      {
-        "traceparent": `00-${traceId}-${parentSpanId}-01`,
-        "tracestate": "shop=7",
-        "x-request-id": "order-7",
-        "authorization": "Bearer private-token",
-      },
-    );
+    const revision = await put({ url }, {
+      "traceparent": `00-${traceId}-${parentSpanId}-01`,
+      "tracestate": "shop=7",
+      "x-request-id": "order-7",
+      "authorization": "Bearer private-token",
+    });
     await put({ url }, { traceparent: "malformed" });
     await until("two spans", () => spans.length === 2);
 
@@ -69,11 +66,10 @@ Deno.test(
 
     const watch = grpc.open("watch").send({ createRequest: { key: "other" } });
     await watch.next();
-    const { header } = await grpc.call(
-      "put",
-      { key: "private", value: "private" },
-      { "x-request-id": "order-7", ":authority": "localhost:80" },
-    );
+    const { header } = await grpc.call("put", { key: "private", value: "private" }, {
+      "x-request-id": "order-7",
+      ":authority": "localhost:80",
+    });
     await until("the span of the put", () => spans.some(({ name }) => name.endsWith("/Put")));
     assertEquals(spans.map(({ name }) => name), ["etcdserverpb.KV/Put"]);
     assertEquals(attributesOf(spans[0]!), {

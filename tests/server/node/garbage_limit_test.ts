@@ -13,19 +13,16 @@ function collectionsIn(
 ) {
   const collections: number[] = [];
   let [at, residentMiB, heapMiB, bufferMiB] = [0, 0, 0, 0];
-  const part = createGarbageLimit(
-    {
-      usage: () => ({
-        residentBytes: residentMiB * MIB,
-        heapUsedBytes: heapMiB * MIB,
-        bufferBytes: bufferMiB * MIB,
-      }),
-      collectGarbage() {
-        collections.push(at);
-      },
+  const part = createGarbageLimit({
+    usage: () => ({
+      residentBytes: residentMiB * MIB,
+      heapUsedBytes: heapMiB * MIB,
+      bufferBytes: bufferMiB * MIB,
+    }),
+    collectGarbage() {
+      collections.push(at);
     },
-    { memoryBytes: 1_024 * MIB },
-  );
+  }, { memoryBytes: 1_024 * MIB });
   for ([at, [residentMiB, heapMiB, bufferMiB = 0]] of samples.entries()) part.onCycle!(at * 50);
   return collections;
 }

@@ -82,11 +82,9 @@ Deno.test("KeyFactsTracker.maybeUpdate returns true once for each change of lead
 
 Deno.test("NodePartHookRunner.drain calls every part, even while an earlier part still has work", () => {
   let [isIdle, drains] = [false, 0];
-  const parts = new NodePartHookRunner([
-    { drain: () => isIdle },
-    {},
-    { drain: () => ++drains > 0 },
-  ]);
+  const parts = new NodePartHookRunner([{ drain: () => isIdle }, {}, {
+    drain: () => ++drains > 0,
+  }]);
   assertEquals([parts.drain(), drains], [false, 1]);
   isIdle = true;
   assertEquals(parts.drain(), true);

@@ -34,10 +34,10 @@ for (const scheme of ["ws", "wss"]) {
     await using site = new InProcessCluster();
     const file = (name: string) => ({ path: site.path(name), source: name });
     const files = { cert: file("n1.crt"), key: file("n1.key"), ca: file("ca.crt") };
-    using credentials = new Credentials(
-      { secret: null, ...scheme === "wss" && { tls: { ...files, mode: "mutual" } } },
-      { clock: systemHost.clock },
-    );
+    using credentials = new Credentials({
+      secret: null,
+      ...scheme === "wss" && { tls: { ...files, mode: "mutual" } },
+    }, { clock: systemHost.clock });
     const sockets = new PeerDialerAndAcceptor(credentials, systemHost);
     const accepted = Promise.withResolvers<PeerSocket>();
     const listener = listen({

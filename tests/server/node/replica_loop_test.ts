@@ -385,10 +385,10 @@ Deno.test("a clean stop persists entries that were applied before being synced, 
   const finished = loop.finish();
   disk.finish(0);
   await Promise.race([disk.asked(2), finished]);
-  assertEquals(
-    [disk.batches[1]?.entries.map(({ index }) => index), recorded.includes(2)],
-    [[2], false],
-  );
+  assertEquals([disk.batches[1]?.entries.map(({ index }) => index), recorded.includes(2)], [
+    [2],
+    false,
+  ]);
   disk.finish(1);
   await finished;
   assertEquals(recorded.at(-1), 2);

@@ -10,26 +10,23 @@ const TIMEOUT_MS = 1_000;
 async function wait(knownAtMs: number): Promise<{ requests: number; endMs: number }> {
   let nowMs = 0;
   let requests = 0;
-  await waitUntilNoLongerFollowed(
-    {
-      isStillFollowed: (timeoutMs) => {
-        requests++;
-        assertEquals(timeoutMs, TIMEOUT_MS - nowMs);
-        nowMs += ROUND_MS;
-        return Promise.resolve(nowMs < knownAtMs);
-      },
-      clock: {
-        ...systemHost.clock,
-        nowMs: () => nowMs,
-        setTimer: (delayMs, ring) => {
-          nowMs += delayMs;
-          queueMicrotask(ring);
-          return { cancel() {}, keepAlive() {} };
-        },
+  await waitUntilNoLongerFollowed({
+    isStillFollowed: (timeoutMs) => {
+      requests++;
+      assertEquals(timeoutMs, TIMEOUT_MS - nowMs);
+      nowMs += ROUND_MS;
+      return Promise.resolve(nowMs < knownAtMs);
+    },
+    clock: {
+      ...systemHost.clock,
+      nowMs: () => nowMs,
+      setTimer: (delayMs, ring) => {
+        nowMs += delayMs;
+        queueMicrotask(ring);
+        return { cancel() {}, keepAlive() {} };
       },
     },
-    { untilMs: TIMEOUT_MS, pauseMs: PAUSE_MS },
-  );
+  }, { untilMs: TIMEOUT_MS, pauseMs: PAUSE_MS });
   return { requests, endMs: nowMs };
 }
 

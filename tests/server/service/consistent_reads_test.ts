@@ -39,20 +39,16 @@ class Desk {
   read(freshness: ReadConsistency, options: Partial<CallOptions> = {}) {
     const end: { revision?: number; served?: ResponseInfo; code?: string } = {};
     const settled = new Promise<typeof end>((resolve) => {
-      this.#reads.readThen(
-        freshness,
-        { timeoutMs: 50, ...options },
-        {
-          resolve: ({ revision }: KvReader, served) => {
-            this.nowMs += this.responseMs;
-            resolve(Object.assign(end, { revision, served }));
-          },
-          reject: (thrown) => {
-            assert(thrown instanceof ApiError);
-            resolve(Object.assign(end, { code: thrown.code }));
-          },
+      this.#reads.readThen(freshness, { timeoutMs: 50, ...options }, {
+        resolve: ({ revision }: KvReader, served) => {
+          this.nowMs += this.responseMs;
+          resolve(Object.assign(end, { revision, served }));
         },
-      );
+        reject: (thrown) => {
+          assert(thrown instanceof ApiError);
+          resolve(Object.assign(end, { code: thrown.code }));
+        },
+      });
     });
     return { end, settled };
   }

@@ -155,10 +155,10 @@ Deno.test("a watcher that does not read pins only a bounded number of history vi
     await node.put("k");
     await node.compact();
   }
-  assertEquals(
-    [history.viewCount, node.events.compactRevision],
-    [PRE_COMPACTION_VIEWS_MAX, node.events.revision],
-  );
+  assertEquals([history.viewCount, node.events.compactRevision], [
+    PRE_COMPACTION_VIEWS_MAX,
+    node.events.revision,
+  ]);
   history.release(node.host.clock.nowMs() + PRE_COMPACTION_VIEW_AGE_MS_MAX);
   assertEquals([history.viewCount, await nextOf(session)], [0, "compacted"]);
 });

@@ -60,8 +60,8 @@ Deno.test("the model checker reports isExhausted when it has visited every reach
 
 Deno.test("Explorer.tell prints a trace that begins with the initial state of the nodes", () => {
   const [start, ...nodes] = explorer("led", 0).tell([]);
-  assertEquals(
-    [start, nodes[0]],
-    ["at the start:", "     n1 leader term 1 [1] commit 1; disk: term 1 vote n1 [1]"],
-  );
+  assertEquals([start, nodes[0]], [
+    "at the start:",
+    "     n1 leader term 1 [1] commit 1; disk: term 1 vote n1 [1]",
+  ]);
 });

@@ -98,10 +98,8 @@ for (const way of OWN_NODE_TRANSPORTS) {
           const caller = new AbortController();
           // The node proposes only some costly writes at a time, and lets a small one overtake the others.
           const drafts = Promise.allSettled(
-            Array.from(
-              { length: 40 },
-              () => kv.put("draft", "x".repeat(60_000), { signal: caller.signal }),
-            ),
+            Array.from({ length: 40 }, () =>
+              kv.put("draft", "x".repeat(60_000), { signal: caller.signal })),
           );
           await site.world.sleep(1 + round);
           caller.abort();

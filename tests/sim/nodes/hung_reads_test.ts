@@ -209,10 +209,11 @@ Deno.test(
       site.leader!.drive.readMs = 1_000;
       late.start();
       await site.world.until(() => hasCaughtUp(site, late));
-      assertEquals(
-        [store.term, late.run!.installs, site.leader!.run!.problemEvents],
-        [term, 0, []],
-      );
+      assertEquals([store.term, late.run!.installs, site.leader!.run!.problemEvents], [
+        term,
+        0,
+        [],
+      ]);
     }, LONG_LOG),
 );
 

@@ -100,12 +100,10 @@ test("a new schedule begins with its next time, which runs once on three copies"
 });
 
 test("after an outage only the latest missed time runs, unless the schedule has changed", async (app) => {
-  const deploys = [
-    ["*/3 * * * * *"],
-    [" */3  * * * * * "],
-    ["*/6 * * * * *"],
-    ["*/6 * * * * *", "Asia/Tokyo"],
-  ];
+  const deploys = [["*/3 * * * * *"], [" */3  * * * * * "], ["*/6 * * * * *"], [
+    "*/6 * * * * *",
+    "Asia/Tokyo",
+  ]];
   for (const [at, [schedule, timeZone]] of deploys.entries()) {
     await app.until(12 * at);
     await using _ = await app.start(0, schedule!, timeZone ? { timeZone } : {});
@@ -183,10 +181,9 @@ test("a full store is reported once, and the latest time runs when it has room a
   await app.until(7);
   isFull = false;
   await app.until(8);
-  assertEquals(
-    [app.runs, app.errors.map((error) => (error as KvError).code)],
-    [[6], ["quota_exceeded"]],
-  );
+  assertEquals([app.runs, app.errors.map((error) => (error as KvError).code)], [[6], [
+    "quota_exceeded",
+  ]]);
 });
 
 test("a run that hangs makes its schedule overdue, which onError is told once", async (app) => {

@@ -156,8 +156,7 @@ function entryOf({ createRevision }: Kept) {
 
 function leaseNotFound(): Response {
   const { status, meaning: message, retryable, outcome } = FAILURES.lease_not_found;
-  return Response.json(
-    { error: { code: "lease_not_found", message, retryable, outcome } },
-    { status },
-  );
+  return Response.json({ error: { code: "lease_not_found", message, retryable, outcome } }, {
+    status,
+  });
 }

@@ -89,13 +89,10 @@ Deno.test("a follower that lacks entries committed at the previous poll is repor
 });
 
 Deno.test("a log longer than the leader's is flagged only on a node that is not following that leader", () => {
-  const { members, leader } = polled([
-    { lastIndex: 5 },
-    { lastIndex: 3 },
-    { lastIndex: 6 },
-    { lastIndex: 6, leaderId: null },
-    null,
-  ]);
+  const { members, leader } = polled([{ lastIndex: 5 }, { lastIndex: 3 }, { lastIndex: 6 }, {
+    lastIndex: 6,
+    leaderId: null,
+  }, null]);
   assertEquals(members.map((each) => differenceFromLeader(each, leader, { field: "lastIndex" })), [
     0,
     -2,

@@ -16,9 +16,9 @@ export function AccessPage(): JSX.Element {
   return (
     <QueryResultView query={useQuery(load, { key: [mayManage], version: tick })}>
       {(access) => {
-        if (access === null) {
-          return <p class="quiet">This page needs a token with the right "tokens".</p>;
-        }
+        if (access === null) {return (
+            <p class="quiet">This page needs a token with the right "tokens".</p>
+          );}
         return (
           <>
             {!access.auth.enabled && (

@@ -12,12 +12,10 @@ import { type Cluster, differenceFromLeader, type Member } from "./cluster.ts";
 import { canChangeMembersNow } from "./member_changes.ts";
 import { MemberDialog, type MemberDialogTarget } from "./member_dialog.tsx";
 
-const TERM_AND_INDEX_COLUMNS = [
-  ["term", "Term"],
-  ["lastIndex", "Log"],
-  ["commitIndex", "Commit"],
-  ["appliedIndex", "Applied"],
-] as const;
+const TERM_AND_INDEX_COLUMNS = [["term", "Term"], ["lastIndex", "Log"], ["commitIndex", "Commit"], [
+  "appliedIndex",
+  "Applied",
+]] as const;
 
 /** Shows the table of nodes, and the changes of members that the token allows. */
 export function NodeTable({ cluster }: { readonly cluster: Cluster }): JSX.Element {

@@ -71,11 +71,10 @@ export function linkTo({ fields, player }: PlaygroundSession): string {
   for (const { frame, afterMs, action } of player.recording.moves) {
     link.append("do", `${frame} ${afterMs} ${action}`);
   }
-  return `#${new URLSearchParams([
-    ...link,
-    ["at", `${player.index}`],
-    ["digest", player.frame.digest],
-  ])}`;
+  return `#${new URLSearchParams([...link, ["at", `${player.index}`], [
+    "digest",
+    player.frame.digest,
+  ]])}`;
 }
 
 function openScenario(kind: PlaygroundSession["kind"], fields: URLSearchParams): OpenedRun {

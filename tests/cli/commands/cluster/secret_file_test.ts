@@ -16,10 +16,10 @@ Deno.test("a local cluster uses its secret file if it is new or has one, unless 
     addSecretFileToPlan(planCluster({ data: directory.path }), { env: (name) => env[name], isNew })
       .nodes.every(({ args }) => args.join(" ").endsWith(`--secret-file ${path}`));
   assertEquals(usesFile(), true);
-  assertEquals(
-    [usesFile({ RAFTKV_SECRET: "s" }), usesFile({ RAFTKV_SECRET_FILE: "f" })],
-    [false, false],
-  );
+  assertEquals([usesFile({ RAFTKV_SECRET: "s" }), usesFile({ RAFTKV_SECRET_FILE: "f" })], [
+    false,
+    false,
+  ]);
   isNew = false;
   assertEquals(usesFile(), false);
   createSecretFileUnlessPresent(path);

@@ -183,13 +183,10 @@ Deno.test("the cluster fails when all of its nodes have exited permanently", asy
 });
 
 Deno.test("the cluster starts only if a majority of the nodes that are still members can start", async () => {
-  const rows = [
-    [[5], true],
-    [[7], true],
-    [[8, 8], true],
-    [[5, 7], false],
-    [[8, 5], false],
-  ] as const;
+  const rows = [[[5], true], [[7], true], [[8, 8], true], [[5, 7], false], [
+    [8, 5],
+    false,
+  ]] as const;
   for (const [codes, starts] of rows) {
     const { supervisor, spawner } = scene();
     for (const [index, process] of spawner.spawned.entries()) {

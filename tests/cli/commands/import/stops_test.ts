@@ -100,8 +100,9 @@ Deno.test("EtcdCopier waits for the concurrent writes of all leases before it re
     },
   } as unknown as EtcdTarget;
   const copy = new EtcdCopier(source, { target, onStored() {} });
-  assertEquals(
-    [await copy.run(1, 0).catch(hasUnknownOutcome), copy.stored, copy.unknown],
-    [true, 1, 1],
-  );
+  assertEquals([await copy.run(1, 0).catch(hasUnknownOutcome), copy.stored, copy.unknown], [
+    true,
+    1,
+    1,
+  ]);
 });

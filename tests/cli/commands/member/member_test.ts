@@ -89,18 +89,15 @@ Deno.test("member list shows each member's URL, role and pending state", async (
   await using cluster = new FakeMembership();
   await cluster.run(["member", "replace", "n2", "http://n5.test:8001"]);
   const { code, stdout } = await cluster.run(["member", "list"]);
-  assertEquals(
-    [code, stdout],
-    [
-      0,
-      "cluster c1, leader n1, members as of entry 12\n" +
-      "MEMBER  URL                  ROLE\n" +
-      "n1      http://n1.test:8001  voter\n" +
-      "n2      http://n2.test:8001  voter\n" +
-      "n3      http://n3.test:8001  voter\n" +
-      "n-5     http://n5.test:8001  learner, votes once caught up, to replace n2, not started yet\n",
-    ],
-  );
+  assertEquals([code, stdout], [
+    0,
+    "cluster c1, leader n1, members as of entry 12\n" +
+    "MEMBER  URL                  ROLE\n" +
+    "n1      http://n1.test:8001  voter\n" +
+    "n2      http://n2.test:8001  voter\n" +
+    "n3      http://n3.test:8001  voter\n" +
+    "n-5     http://n5.test:8001  learner, votes once caught up, to replace n2, not started yet\n",
+  ]);
   const json = await cluster.run(["member", "list", "--json"]);
   assertEquals(JSON.parse(json.stdout).members.length, 4);
 });
@@ -291,8 +288,8 @@ Deno.test("move-leader transfers leadership to the named member, or to any membe
   cluster.failures = ["not_a_voter"];
   const { code, stderr } = await cluster.run(["move-leader", "n2"]);
   const remedy = "raftkv member list shows the roles";
-  assertEquals(
-    [code, stderr],
-    [1, `error: move-leader n2: ${FAILURES.not_a_voter.meaning} (${remedy})\n`],
-  );
+  assertEquals([code, stderr], [
+    1,
+    `error: move-leader n2: ${FAILURES.not_a_voter.meaning} (${remedy})\n`,
+  ]);
 });

@@ -30,10 +30,10 @@ Deno.test("serve takes its root token from RAFTKV_ROOT_TOKEN", async () => {
 
 Deno.test("serve refuses an empty root token, and one beside a file", async () => {
   for (
-    const given of [
-      { RAFTKV_ROOT_TOKEN: "" },
-      { RAFTKV_ROOT_TOKEN: TOKEN, RAFTKV_ROOT_TOKEN_FILE: "f" },
-    ]
+    const given of [{ RAFTKV_ROOT_TOKEN: "" }, {
+      RAFTKV_ROOT_TOKEN: TOKEN,
+      RAFTKV_ROOT_TOKEN_FILE: "f",
+    }]
   ) {
     const { code, stderr } = await raftkv(["serve"], { env: { ...ALONE, ...given } });
     assertEquals(code, 2);

@@ -74,10 +74,11 @@ for (const { what, create, words, unchecked } of NEWER) {
 
     const streamed = await save(backup, "-", "--json");
     const report = JSON.parse(streamed.stderr);
-    assertEquals(
-      [report.unchecked, report.sha256, streamed.stdoutBytes],
-      [unchecked, sha256Of(backup), backup],
-    );
+    assertEquals([report.unchecked, report.sha256, streamed.stdoutBytes], [
+      unchecked,
+      sha256Of(backup),
+      backup,
+    ]);
 
     const env = {
       RAFTKV_DATA: `${folder.path}/n1`,

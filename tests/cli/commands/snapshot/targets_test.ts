@@ -45,10 +45,11 @@ for (const kind of ["directory", "bucket"] as const) {
 
       const inspect = async (at: string) =>
         (await store.json(`snapshot inspect TARGET --store ${storeId}@${at}`)).revision;
-      assertEquals(
-        [await inspect(span!.from), await inspect(moment), await inspect(span!.to)],
-        [1, 2, 3],
-      );
+      assertEquals([await inspect(span!.from), await inspect(moment), await inspect(span!.to)], [
+        1,
+        2,
+        3,
+      ]);
       const shown = await store.command("snapshot inspect TARGET", { isTerminal: true });
       assertStringIncludes(shown.stdout, `${storeId}@${span!.to}: sound`);
       assertMatch(shown.stderr, /\[[#-]+\] +\d+%/);

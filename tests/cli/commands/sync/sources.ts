@@ -39,15 +39,12 @@ export async function revisionOf(kv: Kv): Promise<number> {
 
 /** A person at a terminal who does something else before the answer. */
 export function answering(answer: string, before: () => Promise<unknown>): Given {
-  const stdinStream = new ReadableStream<Uint8Array>(
-    {
-      async pull(controller) {
-        await before();
-        controller.enqueue(new TextEncoder().encode(`${answer}\n`));
-        controller.close();
-      },
+  const stdinStream = new ReadableStream<Uint8Array>({
+    async pull(controller) {
+      await before();
+      controller.enqueue(new TextEncoder().encode(`${answer}\n`));
+      controller.close();
     },
-    { highWaterMark: 0 },
-  );
+  }, { highWaterMark: 0 });
   return { isTerminal: true, stdinStream };
 }

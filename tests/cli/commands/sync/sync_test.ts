@@ -169,10 +169,11 @@ Deno.test(
 Deno.test("sync never overwrites a key that changes while the confirmation prompt is open", () =>
   withNode(async ({ kv, command }) => {
     for (
-      const [count, left, says] of [
-        [3, 1, /Nothing was changed/],
-        [200, 200, /199 of 200/],
-      ] as const
+      const [count, left, says] of [[3, 1, /Nothing was changed/], [
+        200,
+        200,
+        /199 of 200/,
+      ]] as const
     ) {
       using folder = folderOf(manyFiles(count));
       const line = `sync ${folder.path} shop/ --allow-non-atomic`;
@@ -209,10 +210,10 @@ Deno.test("sync needs write access only to its prefix, and --dry-run needs only 
       assertMatch(done.stderr, /to undo this: .*\n$/);
       const review = await command(`sync ${folder.path} mail/ --dry-run`);
       assertEquals([review.code, review.stderr.includes("may not write mail/k1\n")], [0, true]);
-      assertEquals(
-        [(await command(`sync ${folder.path} mail/`)).code, await kv.count()],
-        [1, count],
-      );
+      assertEquals([(await command(`sync ${folder.path} mail/`)).code, await kv.count()], [
+        1,
+        count,
+      ]);
     }
   }));
 

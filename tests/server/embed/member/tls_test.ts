@@ -34,10 +34,10 @@ Deno.test(
     const [other, copied] = [await members.start(0, options), await members.start(1, options)];
     await copied.kv.put("a", 1);
     await (await copied.openKv()).set(["a"], 1);
-    assertEquals(
-      [await copied.kv.count({ prefix: "" }), await other.kv.count({ prefix: "" })],
-      [2, 0],
-    );
+    assertEquals([await copied.kv.count({ prefix: "" }), await other.kv.count({ prefix: "" })], [
+      2,
+      0,
+    ]);
   },
 );
 

@@ -47,10 +47,7 @@ await using kubernetes = new Kubernetes(servers, [
   "--etcd-compaction-interval=20s",
 ]);
 await kubernetes.ready();
-await runLoad(
-  { kubernetes, servers },
-  {
-    ...numbers,
-    onProgress: (line) => console.log(`${(performance.now() / 1_000).toFixed(0)} s: ${line}`),
-  },
-);
+await runLoad({ kubernetes, servers }, {
+  ...numbers,
+  onProgress: (line) => console.log(`${(performance.now() / 1_000).toFixed(0)} s: ${line}`),
+});

@@ -175,8 +175,9 @@ Deno.test("parseJson accepts both protobuf JSON forms of names, enums, integers 
   ) {
     await assertRejects(() => parsed(TXN, text), GrpcError);
   }
-  assertEquals(
-    [...splitConcatenatedJson('{"a":"}\\""} {"b":{}}\n{')],
-    [{ json: '{"a":"}\\""}', at: 0 }, { json: '{"b":{}}', at: 12 }, { json: "{", at: 21 }],
-  );
+  assertEquals([...splitConcatenatedJson('{"a":"}\\""} {"b":{}}\n{')], [
+    { json: '{"a":"}\\""}', at: 0 },
+    { json: '{"b":{}}', at: 12 },
+    { json: "{", at: 21 },
+  ]);
 });

@@ -114,11 +114,10 @@ Deno.test("a blocked gateway lock or observe call is canceled when its client di
       await endOf(call);
     },
   });
-  const cases = [
-    ["lock/lock", ""],
-    ["election/observe", ""],
-    ["election/observe", '{"name":"YQ=="}'],
-  ];
+  const cases = [["lock/lock", ""], ["election/observe", ""], [
+    "election/observe",
+    '{"name":"YQ=="}',
+  ]];
   for (const [path, body = ""] of cases) {
     const leaving = new AbortController();
     const { signal } = leaving;

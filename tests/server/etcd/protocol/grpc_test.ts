@@ -39,16 +39,12 @@ async function settled({ grpc }: ScriptedNode): Promise<void> {
 Deno.test("a unary gRPC call passes its metadata to the handler, returns the response and is counted in the metrics", async () => {
   const calls: Call[] = [];
   await using node = new ScriptedNode({ put: (request, call) => put(request, calls[0] = call) });
-  const { header } = await node.grpc.call(
-    "put",
-    { value: "abc" },
-    {
-      "grpc-timeout": "1500000u",
-      hasleader: "true",
-      "x-request-id": "r1",
-      ":authority": "localhost",
-    },
-  );
+  const { header } = await node.grpc.call("put", { value: "abc" }, {
+    "grpc-timeout": "1500000u",
+    hasleader: "true",
+    "x-request-id": "r1",
+    ":authority": "localhost",
+  });
   const { timeoutMs, requiresLeader, caller } = calls[0]!;
   assertEquals([header?.revision, timeoutMs, requiresLeader], [3, 1_500, true]);
   assertEquals(caller, { credential: "", address: "127.0.0.1", requestId: "r1" });
@@ -112,17 +108,14 @@ Deno.test("a malformed gRPC call fails with an error status without invoking the
 
 Deno.test("concurrent maximum-size gRPC messages wait for the memory budget, and all succeed", async () => {
   let [held, heldMax] = [0, 0];
-  await using node = new ScriptedNode(
-    {
-      put: async (request, call) => {
-        heldMax = Math.max(heldMax, ++held);
-        await new Promise((resolve) => node.grpc.session.ping(resolve) || resolve(null));
-        held--;
-        return put(request, call);
-      },
+  await using node = new ScriptedNode({
+    put: async (request, call) => {
+      heldMax = Math.max(heldMax, ++held);
+      await new Promise((resolve) => node.grpc.session.ping(resolve) || resolve(null));
+      held--;
+      return put(request, call);
     },
-    { budgetBytes: 32 * 2 ** 20 },
-  );
+  }, { budgetBytes: 32 * 2 ** 20 });
   await node.grpc.call("put", {});
   const value = new Uint8Array(1_572_860);
   const calls = Array.from({ length: 20 }, () => node.grpc.call("put", { value }));
@@ -251,10 +244,10 @@ Deno.test("a LeaseKeepAlive stream with hasleader survives a hung disk but ends 
 });
 
 Deno.test("an idle gRPC stream outlives --request-ms-max, but a partially sent message times out", async () => {
-  await using node = new ScriptedNode(
-    { leaseKeepAlive },
-    { requestMsMax: 40, headersMsMax: 60_000 },
-  );
+  await using node = new ScriptedNode({ leaseKeepAlive }, {
+    requestMsMax: 40,
+    headersMsMax: 60_000,
+  });
   const idle = node.grpc.open("leaseKeepAlive").send({ id: 1 });
   await idle.next();
   const half = node.grpc.open("leaseKeepAlive");

@@ -91,10 +91,10 @@ function listOf(count: number, add: (store: Store) => Promise<unknown>, fields: 
 /** The fixtures by the name of the operation, in the order in which the benchmark runs them. */
 export const FIXTURES: Readonly<Record<string, Fixture>> = {
   get: {
-    expensive: [
-      { fields: { key: "large/0" } },
-      { ...FULL_FRAME, fields: { key: "large/0", timeout: "1s" } },
-    ],
+    expensive: [{ fields: { key: "large/0" } }, {
+      ...FULL_FRAME,
+      fields: { key: "large/0", timeout: "1s" },
+    }],
   },
   range: {
     expensive: [
@@ -200,10 +200,10 @@ export const FIXTURES: Readonly<Record<string, Fixture>> = {
   },
   txn: {
     sample: (key) => ({ failure: [{ txn: { success: [{ get: { key } }] } }] }),
-    variants: [
-      { success: [{ increment: { key: "a2" } }], failure: [] },
-      { success: [], failure: [{ increment: { key: "a2" } }] },
-    ],
+    variants: [{ success: [{ increment: { key: "a2" } }], failure: [] }, {
+      success: [],
+      failure: [{ increment: { key: "a2" } }],
+    }],
     invalid: {
       compare: invalid(LIST_TYPES),
       success: invalid(LIST_TYPES),
