@@ -5,6 +5,7 @@ import { Explorer } from "@raftkv/sim/explore";
 import { type SimulatorName, SIMULATORS } from "../../tools/sim/simulators.ts";
 import { failureLines } from "../../tools/sim/text.ts";
 import { heavy } from "../support/heavy.ts";
+import { quick } from "../support/test_options.ts";
 
 const RUNS: Readonly<Record<SimulatorName, { seeds: number; stormMsMax: number }>> = {
   replicas: { seeds: 4, stormMsMax: 10_000 },
@@ -17,7 +18,7 @@ for (const simulator of Object.keys(RUNS) as SimulatorName[]) {
   const { seeds, ...limits } = RUNS[simulator];
   for (let seed = 1; seed <= seeds; seed++) {
     // The quick tests keep one run of Raft alone, and one of whole nodes.
-    const options = seed === 1 && ["replicas", "machine"].includes(simulator) ? {} : heavy;
+    const options = seed === 1 && ["replicas", "machine"].includes(simulator) ? quick : heavy;
     Deno.test(
       `short run ${seed} of the simulator "${simulator}" breaks no invariant`,
       options,
