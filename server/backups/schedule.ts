@@ -185,8 +185,10 @@ export class ScheduledBackups {
       !this.#backups.needsComparison && !this.#isReviewDue && !this.#isDue;
     if (!mayRest) await this.#refresh();
     const isSaved = this.#isDue && await this.#saveIfStillDue();
-    await this.#retention.apply({ rotates: this.#hasCurrent });
-    if (this.#hasCurrent) this.#record("schedule", null);
+    // A slow backup ends in a later interval than its own.
+    const isOnSchedule = isSaved || this.#hasCurrent;
+    await this.#retention.apply({ rotates: isOnSchedule });
+    if (isOnSchedule) this.#record("schedule", null);
     return isSaved;
   }
 

@@ -35,6 +35,25 @@ Deno.test("a node writes one restorable backup per interval and keeps only the m
   assertEquals([await restarted.maybeSave(), restarted.state.last], [false, last]);
 });
 
+Deno.test("backups that outlast their interval are rotated too, and end an earlier failure", async () => {
+  using site = new BackupSite();
+  const backups = site.start();
+  const { openWriter } = site.disk;
+  site.store.put();
+  site.disk.openWriter = () => Promise.reject(new Error("The disk has failed"));
+  await backups.maybeSave();
+  assertMatch(backups.state.failure ?? "", /^The disk has failed/);
+  site.disk.openWriter = (...args) => {
+    site.clock.advance(HOUR_MS);
+    return openWriter(...args);
+  };
+  for (let count = 0; count < 5; count++) {
+    site.store.put();
+    assertEquals(await backups.maybeSave(), true);
+  }
+  assertEquals([await site.revisions(), backups.state.failure], [[5, 6, 7], null]);
+});
+
 Deno.test("members that share a backup directory write one backup per interval, and one takes over if the other misses it", async () => {
   using site = new BackupSite();
   site.store.put();
