@@ -63,8 +63,8 @@ export function openBucketTarget(
  * Writes a backup file that only its owner can read. The file is renamed to `path` only once it is
  * complete, synced and verified.
  *
- * @param options `draft` is the temporary path. `verify` receives the written file's content, and
- *   rejects if that is not valid.
+ * @param options `draft` is the temporary path. `verify` receives the written file's content, in
+ *   chunks that are valid until the next one is read, and rejects if that is not valid.
  * @returns The result of `verify`.
  */
 export async function writeBackupFile<Verified>(

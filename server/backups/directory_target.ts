@@ -2,9 +2,9 @@
 
 import { createHash } from "node:crypto";
 import { basename, dirname, join } from "node:path";
-import { concatBytes } from "@raftkv/core/bytes";
+import { ByteWriter } from "@raftkv/core/codec";
 import { BYTES_BETWEEN_SYNCS } from "@raftkv/storage";
-import type { Disk, FileWriter, Host } from "../host/host.ts";
+import type { Disk, Host } from "../host/host.ts";
 import { BackupGoneError, type BackupTarget, type Chunks, type Folder } from "./target.ts";
 
 const CHUNK_BYTES = 262_144;
@@ -84,8 +84,8 @@ export class DirectoryTarget implements BackupTarget {
  * Writes a file that only its owner can read. It is renamed to `path` only once it is complete, synced
  * and verified.
  *
- * @param options `draft` is the temporary path. `verify` receives the written file's content, and
- *   rejects if that is not valid.
+ * @param options `draft` is the temporary path. `verify` receives the written file's content, in
+ *   chunks that are valid until the next one is read, and rejects if that is not valid.
  * @returns The result of `verify`.
  */
 export async function writeBackup<Verified>(
@@ -116,28 +116,25 @@ async function writeSynced(
 ): Promise<void> {
   using file = await disk.openWriter(path, "replace");
   // Each call of the disk waits for a turn of the event loop, which takes long under load.
-  const held: Uint8Array[] = [];
-  let heldBytes = 0;
+  const held = new ByteWriter();
+  const flush = async () => {
+    await file.write(held.peek(0));
+    await file.sync();
+    held.clear();
+  };
   for await (const chunk of chunks) {
-    held.push(chunk);
-    if ((heldBytes += chunk.length) < BYTES_BETWEEN_SYNCS) continue;
-    await writeAndSync(file, held.splice(0));
-    heldBytes = 0;
+    held.raw(chunk);
+    if (held.sizeBytes >= BYTES_BETWEEN_SYNCS) await flush();
   }
-  await writeAndSync(file, held);
-}
-
-async function writeAndSync(file: FileWriter, chunks: readonly Uint8Array[]): Promise<void> {
-  const bytes = chunks.length === 1 ? chunks[0]! : concatBytes(chunks);
-  await file.write(bytes);
-  await file.sync();
+  await flush();
 }
 
 async function* readChunks(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
   using file = await disk.openReader(path);
   if (file === null) throw new BackupGoneError(path);
+  // New buffers would pile up at the speed of the disk, faster than a busy process collects them.
+  const space = new Uint8Array(CHUNK_BYTES);
   for (;;) {
-    const space = new Uint8Array(CHUNK_BYTES);
     const count = await file.read(space);
     if (count === null) return;
     yield space.subarray(0, count);

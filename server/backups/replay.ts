@@ -2,7 +2,7 @@
 // state that the store once had. Each index and each state hash on the way is checked.
 
 import { createHash } from "node:crypto";
-import { concatBytes } from "@raftkv/core/bytes";
+import { ByteWriter } from "@raftkv/core/codec";
 import { KvStateMachine } from "@raftkv/core/kv";
 import type { Entry, LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
@@ -192,7 +192,9 @@ export async function replayLog(
 
 /** Reads and checks a piece of the log. */
 export async function readPiece(target: BackupTarget, { path }: LogPiece) {
-  return decodeLogPiece(concatBytes(await Array.fromAsync(target.get(path))), path);
+  const bytes = new ByteWriter();
+  for await (const chunk of target.get(path)) bytes.raw(chunk);
+  return decodeLogPiece(bytes.finish(), path);
 }
 
 /** Yields pieces in order, and fetches the next ones meanwhile. */

@@ -32,7 +32,7 @@ export interface BackupTarget {
   /** Returns the files in a folder. A missing directory has none, but a missing bucket is an error. */
   list(folder: Folder): Promise<readonly StoredFile[]>;
   /**
-   * Reads a file in chunks.
+   * Reads a file in chunks, each of which is valid until the next one is read.
    *
    * @throws {BackupGoneError} if it does not exist
    * @throws {BackupDamagedError} if the target finds it changed or incomplete

@@ -132,7 +132,7 @@ export const STATES: Readonly<Record<string, LastingState>> = {
       await root.deleteRange({ prefix: "filler/" });
     },
     logged: /store is full/,
-    storeBytes: 16 * 2 ** 20,
+    storeBytes: 140 * 2 ** 20,
     refusesWrites: true,
   },
   "revoked-token": { begin: ({ root }) => root.auth.revokeToken(TOKEN_NAME), isFinal: true },

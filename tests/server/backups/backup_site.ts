@@ -50,9 +50,9 @@ export class Store {
     this.#log.apply(this.machine, { kind: "set_store_id", id });
   }
 
-  /** Replaces the only key, and drops its past. */
-  put(sizeBytes = 3): void {
-    const [key, value] = [keyFromText("key")!, new Uint8Array(sizeBytes)];
+  /** Replaces a key, and drops its past. */
+  put(sizeBytes = 3, name = "key"): void {
+    const [key, value] = [keyFromText(name)!, new Uint8Array(sizeBytes)];
     const { revision } = this.#log.commit(this.machine, {
       kind: "put",
       key,

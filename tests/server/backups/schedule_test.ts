@@ -1,6 +1,6 @@
 // The schedule of backups, on a clock that the tests set; and the status of a cluster that has one.
 
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertLess, assertMatch, assertStringIncludes } from "@std/assert";
 import { join } from "node:path";
 import { ApiError } from "@raftkv/core/api";
 import { KvStateMachine } from "@raftkv/core/kv";
@@ -52,6 +52,24 @@ Deno.test("backups that outlast their interval are rotated too, and end an earli
     assertEquals(await backups.maybeSave(), true);
   }
   assertEquals([await site.revisions(), backups.state.failure], [[5, 6, 7], null]);
+});
+
+Deno.test("the buffers in which a backup is written and verified do not grow in number with the store", async () => {
+  using site = new BackupSite();
+  const buffers = new Set<ArrayBufferLike>();
+  const { openWriter, openReader } = site.disk;
+  site.disk.openWriter = async (...args) => {
+    const file = await openWriter(...args);
+    return { ...file, write: (bytes) => (buffers.add(bytes.buffer), file.write(bytes)) };
+  };
+  site.disk.openReader = async (path) => {
+    const file = (await openReader(path))!;
+    const read = (space: Uint8Array) => (buffers.add(space.buffer), file.read(space));
+    return { read, [Symbol.dispose]: () => file[Symbol.dispose]() };
+  };
+  for (let count = 0; count < 16; count++) site.store.put(500_000, `key/${count}`);
+  assertEquals(await site.start().maybeSave(), true);
+  assertLess(buffers.size, 4);
 });
 
 Deno.test("members that share a backup directory write one backup per interval, and one takes over if the other misses it", async () => {
