@@ -29,7 +29,13 @@
 
 import { concatBytes } from "@raftkv/core/bytes";
 import { createHash } from "node:crypto";
-import { ByteReader, ByteWriter, readSnapshotPoint, writeSnapshotPoint } from "@raftkv/core/codec";
+import {
+  ByteReader,
+  ByteWriter,
+  freeIfTransient,
+  readSnapshotPoint,
+  writeSnapshotPoint,
+} from "@raftkv/core/codec";
 import type { NodeId, SnapshotPoint } from "@raftkv/core/raft";
 import { UnsupportedFormatError } from "../errors.ts";
 import {
@@ -96,7 +102,8 @@ export interface BackupSummary {
 
 /**
  * Encodes a backup file as a stream of chunks. `slices`, the bytes of the state, are read on
- * demand. An empty one is passed on, so that the consumer can wait for its view there.
+ * demand, and freed if they are transient. An empty one is passed on, so that the consumer can wait
+ * for its view there.
  */
 export function* encodeBackup(
   header: BackupHeader,
@@ -128,6 +135,7 @@ export function* encodeBackup(
       sizeBytes += part.length;
       yield digested(chunk.finish());
     }
+    freeIfTransient(slice);
   }
   const end = new ByteWriter(TRAILER_BYTES);
   end.u32(0);
