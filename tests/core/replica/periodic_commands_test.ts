@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import type { Term } from "@raftkv/core/raft";
 import { MaintenanceCommandProposer } from "../../../core/replica/requests/maintenance_command_proposer.ts";
 import { JournalMachine, line } from "../../support/core/journal_machine.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 const HEARTBEAT_MS = 100;
 
@@ -46,4 +47,17 @@ Deno.test("the next maintenance command is proposed as soon as the previous one 
   proposals.isOwnPending = false;
   flush(11);
   assertEquals(proposals.proposed, 2);
+});
+
+Deno.test("a single member proposes the second command of its term without a timer, however slowly it applies", () => {
+  for (const isBusy of [false, true]) {
+    const harness = Object.assign(new ReplicaHarness({ size: 1 }), { isBusy });
+    const { machine } = harness;
+    const due = ["first", "second"];
+    const maintenance = () => due.slice(machine.lines.length).map(line)[0] ?? null;
+    Object.assign(machine, { maintenance });
+    harness.step({ kind: "tick" });
+    while (harness.hasMore) harness.drain();
+    assertEquals(machine.lines, due);
+  }
 });
