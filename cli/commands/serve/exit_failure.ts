@@ -61,9 +61,11 @@ function describeSettingAtFault(error: unknown, sources: ConfigSources): string 
   );
   if (setting === undefined || setting.isSecret === true) return "";
   const value = reader.quote(setting);
-  if (value === null) return `; --${setting.name} is not set`;
   const source = reader.sourceOf(setting);
   const reason = reasonOf(error);
+  if (value === null) {
+    return reason.startsWith(`${blamed}: Not set`) ? "" : `; --${setting.name} is not set`;
+  }
   return reason.startsWith(source) && reason.includes(value) ? "" : `; ${source} is ${value}`;
 }
 
