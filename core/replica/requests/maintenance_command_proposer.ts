@@ -23,6 +23,7 @@ export class MaintenanceCommandProposer {
    * since more may be due.
    */
   #hadWork = false;
+  #owesCall = false;
 
   /** Nothing is ever due if the state machine has no `maintenance`. */
   constructor(
@@ -42,6 +43,18 @@ export class MaintenanceCommandProposer {
   /** Makes the next call of `maintenance` due at once, instead of at the next heartbeat. */
   wake(): void {
     this.#dueMs = -Infinity;
+  }
+
+  /** Notes that the next call of `maintenance` must follow the pending command without a timer. */
+  oweCall(): void {
+    this.#owesCall = true;
+  }
+
+  /** Returns true once for an owed call, as soon as no command is pending. */
+  takeOwedCall({ isOwnPending }: Pick<Proposals<unknown>, "isOwnPending">): boolean {
+    if (isOwnPending || !this.#owesCall) return false;
+    this.#owesCall = false;
+    return true;
   }
 
   /** Proposes the maintenance command that is due, unless the previous one is still pending. */
