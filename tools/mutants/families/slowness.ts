@@ -182,8 +182,8 @@ export const SLOWNESS: readonly Mutant[] = [
     row: "own 366",
     bug: "a backup syncs megabytes at once",
     file: "server/backups/directory_target.ts",
-    anchor: "< BYTES_BETWEEN_SYNCS",
-    replacement: "< 8 * BYTES_BETWEEN_SYNCS",
+    anchor: ">= BYTES_BETWEEN_SYNCS",
+    replacement: ">= 8 * BYTES_BETWEEN_SYNCS",
     killer: {
       harness: "test",
       file: "server/backups/files_test.ts",
