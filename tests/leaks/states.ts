@@ -17,7 +17,10 @@ export interface LastingState {
   readonly logged?: RegExp;
   /** The repetitions until its cost is constant, if N may be fewer. */
   readonly rampRepetitions?: number;
-  /** The size of the store, unless it is small. */
+  /**
+   * The bytes of a large store whose copies a span may add. With all of them, backups that are never
+   * deleted would pass.
+   */
   readonly storeBytes?: number;
   /** Whether clients only hold what they have. */
   readonly isIdle?: boolean;
@@ -132,7 +135,7 @@ export const STATES: Readonly<Record<string, LastingState>> = {
       await root.deleteRange({ prefix: "filler/" });
     },
     logged: /store is full/,
-    storeBytes: 140 * 2 ** 20,
+    storeBytes: 16 * 2 ** 20,
     refusesWrites: true,
   },
   "revoked-token": { begin: ({ root }) => root.auth.revokeToken(TOKEN_NAME), isFinal: true },
