@@ -3,14 +3,16 @@
 import { assertEquals } from "@std/assert";
 import { raftkv } from "../../fake_surroundings.ts";
 
-/** The requests that the old member answers before it has been replaced. */
-const REQUESTS_MAX = 8;
+/** The requests after which the old member is replaced, even if the command has not found the new one. */
+const REQUESTS_MAX = 100;
 
 Deno.test("member replace --wait continues through another member once its only endpoint has been replaced", async () => {
-  let requests = 0;
+  let [requests, isReplaced] = [0, false];
   const respond = (nodeId: string): Response => {
-    if (nodeId === "old" && ++requests > REQUESTS_MAX) return new Response(null, { status: 502 });
-    const members = requests > REQUESTS_MAX ? [{ id: "new", url: urlOf(fresh), role: "voter" }] : [
+    // The command looks for members in the background, at no fixed place among its requests.
+    isReplaced ||= nodeId === "new" || ++requests > REQUESTS_MAX;
+    if (nodeId === "old" && isReplaced) return new Response(null, { status: 502 });
+    const members = isReplaced ? [{ id: "new", url: urlOf(fresh), role: "voter" }] : [
       { id: "old", url: urlOf(old), role: "voter" },
       { id: "new", url: urlOf(fresh), role: "candidate", replaces: "old" },
     ];
