@@ -62,8 +62,6 @@ export class SocketConnection implements Link {
   readonly #webSocket: ClientSocket;
   #state: SocketState;
   #from: ResponseSource = { nodeId: null, leaderId: null };
-  /** Whether the node takes the values of Deno KV as JSON. */
-  #takesJson = false;
   #isReferenced = true;
   /**
    * The time of the node's `hello`, or the last time it was known to have a leader; null before the
@@ -167,7 +165,7 @@ export class SocketConnection implements Link {
 
   start(request: LinkRequest): boolean {
     const { operation: { op, fields, message }, idempotencyKey, mayPing } = request.attempt;
-    const bytes = message && encodeMessage(message, this.#takesJson);
+    const bytes = message && encodeMessage(message);
     if (bytes !== undefined && bytes.length > WEBSOCKET_REQUEST_BYTES_MAX) return false;
     const timeout = serverTimeoutMsOf(request.attempt);
     const listener = this.#newListener();
@@ -281,7 +279,6 @@ export class SocketConnection implements Link {
   #onNotice(message: SocketMessage): void {
     const { type, membersIndex } = message;
     if (type !== "hello" && type !== "leader") return;
-    if (type === "hello") this.#takesJson = message.denoKvJson === true;
     if (type === "hello" || this.#from.leaderId !== null) this.#hadLeaderMs = this.#heardMs;
     this.#from = {
       nodeId: stringFieldOf(message, "nodeId") ?? this.#from.nodeId,

@@ -58,8 +58,8 @@ export class WriteMessage {
     this.length = keyBytes + otherBytes + missingBytes;
   }
 
-  encode(takesJson: boolean): Uint8Array {
-    return ATOMIC_WRITE.encode(takesJson ? this.fields : withoutJson(this.fields));
+  encode(): Uint8Array {
+    return ATOMIC_WRITE.encode(this.fields);
   }
 }
 

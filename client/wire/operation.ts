@@ -25,16 +25,12 @@ export interface UnencodedMessage {
   readonly fields: object;
   /** Its approximate size in bytes. */
   readonly length: number;
-  /** Encodes it, with or without the values in JSON that only RaftKV's newer nodes take. */
-  encode(takesJson: boolean): Uint8Array;
+  encode(): Uint8Array;
 }
 
 /** Returns the bytes of a request of KV Connect. */
-export function encodeMessage(
-  message: Uint8Array | UnencodedMessage,
-  takesJson = true,
-): Uint8Array {
-  return "encode" in message ? message.encode(takesJson) : message;
+export function encodeMessage(message: Uint8Array | UnencodedMessage): Uint8Array {
+  return "encode" in message ? message.encode() : message;
 }
 
 /** An operation to send to a node. */

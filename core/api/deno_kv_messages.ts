@@ -13,6 +13,3 @@ export const WEBSOCKET_REQUEST_BYTES_MAX = 32_768;
 
 /** The largest result of a Deno KV read that a node returns as one message. Only HTTP can stream. */
 export const MESSAGE_RESULT_BYTES_MAX = 131_072;
-
-/** The error of a node that does not know the encoding of a value. Clients recognize it by this text. */
-export const UNKNOWN_ENCODING_MESSAGE = "A value has no valid encoding.";

@@ -4,7 +4,6 @@
 import { Buffer, isUtf8 } from "node:buffer";
 import { LIMITS, VALUE_DEPTH_MAX } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
-import { UNKNOWN_ENCODING_MESSAGE } from "@raftkv/core/api/deno-kv";
 import { toBinaryString } from "@raftkv/core/codec";
 import {
   asFormat15,
@@ -54,7 +53,7 @@ export function* toStoredValue(
     throw new ApiError("invalid_body", "A value is not in the form that its encoding names.");
   }
   if (encoding !== ENCODING.v8 && encoding !== ENCODING.bytes) {
-    throw new ApiError("invalid_body", UNKNOWN_ENCODING_MESSAGE);
+    throw new ApiError("invalid_body", "A value has no valid encoding.");
   }
   const stored = (encoding === ENCODING.v8 && !isOpaque ? yield* v8ToTextOrJson(data) : null) ??
     wrapOpaque(data, encoding);

@@ -245,7 +245,7 @@ export class Consumer {
     const size = Math.min(this.#freeSlots, CLAIM_MESSAGES_MAX);
     const part = this.#conflicts === 0 ? 0 : connection.random() * Math.ceil(due.length / size);
     const picked = due.slice(Math.floor(part) * size);
-    // The lease of a claim is either one that older listeners see, or one for messages with ids.
+    // The lease of a claim is in the folder of its messages, so either all of them have ids or none.
     const alike = picked.filter((entry) => queue.hasId(entry) === queue.hasId(picked[0]!));
     const waiting = messagesForOneClaim(this.#fitting(alike.slice(0, size)));
     const claim = () => this.#claim(waiting);

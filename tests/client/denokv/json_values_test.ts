@@ -5,7 +5,6 @@ import { assertEquals, assertRejects, assertStrictEquals } from "@std/assert";
 import * as fc from "fast-check";
 import { connect } from "@raftkv/client";
 import { KvConnectClient } from "@raftkv/client/kv-connect";
-import { UNKNOWN_ENCODING_MESSAGE } from "@raftkv/core/api/deno-kv";
 import { asFormat15 } from "@raftkv/core/deno-kv";
 import {
   ATOMIC_WRITE,
@@ -15,7 +14,6 @@ import {
   SNAPSHOT_READ,
   SNAPSHOT_READ_OUTPUT,
 } from "@raftkv/core/kv-connect";
-import { openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { encodeKey } from "../../../client/denokv/key_codec.ts";
 import { serialize } from "../../../client/denokv/serializer.ts";
@@ -152,24 +150,6 @@ Deno.test("the node refuses JSON and text that it could not have stored itself",
     await assertRejects(() => stage.write("a", value), Error, "not in the form");
   }
   assertEquals(await stage.stored("a"), undefined);
-});
-
-Deno.test("a write that a node refuses for its JSON is sent again in V8's format, as are later ones", async () => {
-  await using stage = await openStage();
-  const sent: unknown[] = [];
-  const fetch = (url: string, init: RequestInit) => {
-    if (!url.includes("atomic_write")) return stage.options.fetch(url, init);
-    const { encoding } = ATOMIC_WRITE.decode(init.body as Uint8Array).mutations![0]!.value!;
-    sent.push([encoding, Object(init.headers)["idempotency-key"].split("/")[1]]);
-    if (encoding === ENCODING.v8) return stage.options.fetch(url, init);
-    const error = { code: "invalid_body", retryable: false, outcome: "not_applied" };
-    const body = { error: { ...error, message: UNKNOWN_ENCODING_MESSAGE } };
-    return Promise.resolve(Response.json(body, { status: 400 }));
-  };
-  await using kv = await openKv({ ...stage.options, fetch, fetchOnce: fetch });
-  await Promise.all([kv.set(["a"], { n: 1 }), kv.set(["a"], { n: 2 })]);
-  assertEquals(sent, [[ENCODING.json, "1"], [ENCODING.v8, "1"], [ENCODING.v8, "2"]]);
-  assertEquals((await stage.kv.get(["a"])).value, { n: 2 });
 });
 
 Deno.test(
