@@ -114,8 +114,8 @@ export interface CliContext {
    * stop then aborts its `signal`, and the withheld variables are set to empty strings.
    *
    * @param program Its name and arguments.
-   * @param options The program gets each variable of `defaults` that is not already set, and does
-   * not inherit those in `withheld`. `beforeSignal` is awaited before a signal such as `SIGTERM` is
+   * @param options The program does not inherit the variables in `withheld`, and gets each one of
+   * `defaults` that it does not inherit. `beforeSignal` is awaited before a signal such as `SIGTERM` is
    * forwarded.
    * @returns Its exit code; 128 plus the number of a signal that ended it.
    * @throws {CommandFailure} if it cannot be started

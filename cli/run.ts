@@ -1,6 +1,6 @@
 // Runs the program: parses the command line, runs the command, returns the exit code.
 
-import { findMistakenVariable } from "@raftkv/server/variables";
+import { findMistakenVariable } from "@raftkv/core/api/variables";
 import {
   asksForHelp,
   checkArity,

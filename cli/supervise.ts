@@ -24,8 +24,8 @@ export async function runChildUntilExit(
   }
   const isSet = (name: string) => context.env(name) !== undefined;
   const env = Object.fromEntries([
-    ...Object.entries(defaults).filter(([name]) => !isSet(name)),
     ...withheld.filter(isSet).map((name) => [name, ""]),
+    ...Object.entries(defaults).filter(([name]) => withheld.includes(name) || !isSet(name)),
   ]);
   using stop = listenForStop(context);
   const prepared = new AbortController();

@@ -1,6 +1,6 @@
 // The environment of the program in Deno.
 
-import { variableNamesToCheck } from "@raftkv/server/variables";
+import { variableNamesToCheck } from "@raftkv/core/api/variables";
 import { Supervisor } from "./child/supervisor.ts";
 import { createNodeSpawner } from "./commands/cluster/child.ts";
 import { type CliContext, OutputClosed, type Sink, type StopReason } from "./context.ts";
@@ -34,7 +34,7 @@ export function systemContext(script: string): SystemContext {
     stdout: createOutputSink(Deno.stdout, { isJournal: isSystemdJournalStream(1) }),
     stderr: createOutputSink(Deno.stderr, { isJournal: isSystemdJournalStream(2) }),
     env: readEnvIfPermitted,
-    envNames: variableNamesToCheck,
+    envNames: () => variableNamesToCheck(Deno),
     describeProcess() {
       const { state } = Deno.permissions.querySync({ name: "sys", kind: "hostname" });
       return `process ${Deno.pid}${state === "granted" ? ` on ${Deno.hostname()}` : ""}`;

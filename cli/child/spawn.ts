@@ -36,15 +36,17 @@ export function sendSignal(child: Deno.ChildProcess, signal: Deno.Signal): void 
 }
 
 /**
- * Starts a program. It gets each variable of `defaults` that is not already set, and does not
- * inherit the variables in `withheld`.
+ * Starts a program. It does not inherit the variables in `withheld`, and gets each variable of
+ * `defaults` that it does not inherit.
  */
 export function spawnWithAdjustedEnv(
   program: readonly string[],
   { defaults, withheld }: RunChildOptions,
 ): Deno.ChildProcess {
-  const env = Object.fromEntries(Object.entries(defaults).filter(([name]) => !isVariableSet(name)));
-  return runWithVariablesUnset(withheld, () => spawn(program, env));
+  return runWithVariablesUnset(withheld, () => {
+    const added = Object.entries(defaults).filter(([name]) => !isVariableSet(name));
+    return spawn(program, Object.fromEntries(added));
+  });
 }
 
 function isVariableSet(name: string): boolean {

@@ -1,7 +1,7 @@
 // `raftkv run`: runs a program with the keys of a prefix as its variables.
 
 import type { RawValue } from "@raftkv/client";
-import { CREDENTIAL_VARIABLES } from "@raftkv/server/variables";
+import { CREDENTIAL_VARIABLES, PLACEHOLDER_VARIABLES, WITHHELD } from "@raftkv/core/api/variables";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
@@ -38,7 +38,8 @@ export const runCommand: Command = defineCommand({
     "lacks its last slash.",
     "Whoever may write PREFIX controls PROGRAM, through variables such as LD_PRELOAD. The " +
     "variables with the tokens, secrets and private keys of raftkv, or their files, are not " +
-    "passed on.",
+    "passed on. The cluster secret and the root token are replaced by a placeholder, with which " +
+    "a node refuses to start.",
     "Signals go to PROGRAM, and the exit code is that of PROGRAM. If no node " +
     "responds within --timeout, the command fails, and starts nothing.",
   ],
@@ -55,9 +56,21 @@ async function run(invocation: Invocation<"allow-empty">, prefix: string): Promi
   if (prefix === "") throw new UsageError("Cannot use an empty PREFIX");
   const defaults = await readVariables(invocation, prefix);
   return await runChildUntilExit(invocation.context, program, {
-    defaults,
+    defaults: { ...defaults, ...placeholdersOf(invocation) },
     withheld: CREDENTIAL_VARIABLES,
   });
+}
+
+/**
+ * Returns the values that the program finds in place of a node's credentials. Unlike a mark in
+ * another variable, they reach a node exactly if the credentials would have, even through an app's
+ * own code. They are random, in case a program takes one for a secret.
+ */
+function placeholdersOf({ context }: Invocation): Record<string, string> {
+  return Object.fromEntries(PLACEHOLDER_VARIABLES.flatMap((name) => {
+    const value = context.env(name);
+    return value === undefined ? [] : [[name, value && `${WITHHELD} ${crypto.randomUUID()}`]];
+  }));
 }
 
 async function readVariables(

@@ -64,13 +64,19 @@ export function mayFollow(invocation: Invocation, url: string): boolean {
   return keepsTls(endpointsOf(invocation), url, { hasCa: hasCaFile(invocation) });
 }
 
-/** Returns the addresses that the user has named; none if the default applies. */
+/**
+ * Returns the addresses that the user has named; none if the default applies.
+ *
+ * @throws {UsageError} if a list is empty, as from an unset variable of the shell
+ */
 export function userGivenEndpoints({ flags, context }: Invocation): readonly string[] {
   const given = [...flags.all("endpoints"), ...flags.all("node")];
-  const fromEnv = context.env("RAFTKV_ENDPOINTS") ?? "";
-  const lists = given.length > 0 ? given : [fromEnv];
-  return lists.flatMap((list) => list.split(",")).map((url) => url.trim())
-    .filter((url) => url !== "");
+  const lists = given.length > 0 ? given : [context.env("RAFTKV_ENDPOINTS") ?? []].flat();
+  return lists.flatMap((list) => {
+    const urls = list.split(",").map((url) => url.trim()).filter((url) => url !== "");
+    if (urls.length > 0) return urls;
+    throw new UsageError("Cannot use an empty list of endpoints: Give the URL of a node");
+  });
 }
 
 /** Returns an address as a URL: if it has no scheme, with `https` or `http`. */

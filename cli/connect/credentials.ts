@@ -2,6 +2,7 @@
 
 import type { TlsOptions, TokenSource } from "@raftkv/client";
 import { variableOf } from "@raftkv/core/api/setting-names";
+import { isWithheld } from "@raftkv/core/api/variables";
 import { readCertificates, readChain, readSecrets, readToken } from "@raftkv/server/credentials";
 import { deriveCaOfSecrets, hasCa } from "@raftkv/server/derived-ca";
 import type { CommonOptionName, Invocation } from "../command.ts";
@@ -64,7 +65,7 @@ function clusterSecretsOf(invocation: Invocation<never, never>) {
   if (file !== null) return { secrets: readSecrets(file), source: file.source };
   const source = variableOf("secret");
   const secret = invocation.context.env(source);
-  return { secrets: secret ? [secret] : [], source };
+  return { secrets: secret && !isWithheld(secret) ? [secret] : [], source };
 }
 
 /**
@@ -183,5 +184,5 @@ function fileFromFlagOrEnv<Name extends string>(
   if (flag !== undefined) return { path: flag, source: `--${name}` };
   const source = variableOf(name);
   const path = context.env(source) ?? "";
-  return path === "" ? null : { path, source };
+  return path === "" || isWithheld(path) ? null : { path, source };
 }

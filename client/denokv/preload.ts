@@ -18,6 +18,7 @@
 
 import type { TokenSource } from "@raftkv/client";
 import { isTestRun } from "@raftkv/client/runtime";
+import { findMistakenVariable, variableNamesToCheck } from "@raftkv/core/api/variables";
 import { AtomicBuilder } from "./atomic_builder.ts";
 import { ClusterKv } from "./cluster_kv.ts";
 import type { DenoKv } from "./deno_kv.ts";
@@ -29,6 +30,8 @@ import { SharedClient } from "./shared_client.ts";
 const TLS_VARIABLES = { ca: "RAFTKV_CACERT", cert: "RAFTKV_CLIENT_CERT", key: "RAFTKV_CLIENT_KEY" };
 
 const readNonBlankEnv = (name: string) => Deno.env.get(name)?.trim() || undefined;
+const mistake = findMistakenVariable(variableNamesToCheck(Deno), (name) => Deno.env.get(name));
+if (mistake !== null) throw new TypeError(`${mistake.variable}: ${mistake.reason}`);
 const endpoints = readNonBlankEnv("RAFTKV_ENDPOINTS")?.split(",")
   .map((url) => url.trim().replace(/\/$/, "")).filter((url) => url !== "") ?? [];
 if (endpoints.length === 0) {
@@ -36,7 +39,7 @@ if (endpoints.length === 0) {
     "Cannot replace Deno.openKv: Set RAFTKV_ENDPOINTS, for example to http://localhost:8001",
   );
 }
-const defaultUrl = `${endpoints[0]}/deno/${readNonBlankEnv("RAFTKV_DATABASE") ?? "default"}`;
+const defaultUrl = `${endpoints[0]}/deno/${Deno.env.get("RAFTKV_DATABASE")?.trim() ?? "default"}`;
 const builtInOpenKv: ((path: string) => Promise<unknown>) | undefined = Reflect.get(Deno, "openKv");
 /**
  * The shared client of the most recently opened handle. Earlier clients live on for as long as

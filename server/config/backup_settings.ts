@@ -25,7 +25,8 @@ export interface BackupConfig {
 /**
  * Reads the schedule; null if the node writes no backups.
  *
- * @throws {ConfigError} if the directory is within the data directory, or a bucket lacks a setting
+ * @throws {ConfigError} if the directory is within the data directory, a bucket lacks a setting, or
+ *   the schedule lacks a target
  */
 export function readBackupConfig(
   reader: SettingReader,
@@ -35,7 +36,11 @@ export function readBackupConfig(
   const intervalMs = reader.read(BACKUP_SETTINGS.backupIntervalMs) ?? INTERVAL_MS_DEFAULT;
   const keep = reader.read(BACKUP_SETTINGS.backupKeep) ?? KEEP_DEFAULT;
   const bucket = readBucketConfig(reader);
-  if (directory === null && bucket === null) return null;
+  if (directory === null && bucket === null) {
+    const targets = `${reader.names.of("backup-dir")} or ${reader.names.of("backup-url")}`;
+    reader.refuseWithout(targets, Object.values(BACKUP_SETTINGS));
+    return null;
+  }
   if (/^s3:/i.test(directory ?? "")) {
     const source = reader.sourceOf(BACKUP_SETTINGS.backupDir);
     throw new ConfigError(

@@ -8,7 +8,7 @@ import {
 } from "./config_sources.ts";
 import { type NamedFile, readText, unexpectedContentError } from "./credential_files.ts";
 import type { BucketAddress } from "../host/bucket.ts";
-import type { SettingId } from "./variables.ts";
+import type { SettingId } from "@raftkv/core/api/variables";
 
 /** A bucket, with the secrets for it. Each of them is a value, or a file that may change. */
 export interface BucketConfig extends Omit<BucketAddress, "credentials"> {
@@ -94,13 +94,8 @@ export function readBucketConfig(reader: SettingReader): BucketConfig | null {
   const { names } = reader;
   const url = reader.read(backupUrl);
   if (url === null) {
-    // Otherwise an unset variable would leave a store without the copy that its operator relies on.
-    const stray = Object.values(BUCKET_SETTINGS).find((each) => reader.quote(each) !== null);
-    if (stray === undefined) return null;
-    throw new ConfigError(
-      reader.sourceOf(stray),
-      `It has no effect without ${names.of("backup-url")}`,
-    );
+    reader.refuseWithout(names.of("backup-url"), Object.values(BUCKET_SETTINGS));
+    return null;
   }
   const required = (field: SecretField, advice = "") => {
     const secret = readSecretSetting(reader, field);

@@ -4,7 +4,7 @@ import { fieldOf, variableOf } from "@raftkv/core/api/setting-names";
 import { parseDuration, UNIT_MS } from "@raftkv/core/duration";
 import { parseSize } from "./size_units.ts";
 import { FLAG_NAMES, SettingNames } from "./setting_names.ts";
-import type { SettingId } from "./variables.ts";
+import { isWithheld, type SettingId } from "@raftkv/core/api/variables";
 
 export { fieldOf, variableOf };
 
@@ -219,17 +219,48 @@ export class SettingReader {
     );
   }
 
-  #find({ name, isSecret }: Setting<unknown>): { source: string; given: unknown } | null {
+  /**
+   * Refuses settings that depend on one that is missing. Whoever gives them relies on a protection
+   * that the node would not have.
+   *
+   * @param missing The name of the missing setting, for the message.
+   * @throws {ConfigError} if one of them is given
+   */
+  refuseWithout(missing: string, dependents: readonly Setting<unknown>[]): void {
+    const [found] = dependents.flatMap((setting) => this.#find(setting) ?? []);
+    if (found) throw new ConfigError(found.source, `It has no effect without ${missing}`);
+  }
+
+  /**
+   * Refuses to go without a credential that `raftkv run` has withheld.
+   *
+   * @param alternatives The settings that can give the credential.
+   * @throws {ConfigError} if one of them has the placeholder, and none has a value
+   */
+  refuseWithheld(alternatives: readonly Setting<unknown>[]): void {
+    const found = alternatives.flatMap((setting) => this.#findAll(setting));
+    if (found.length === 0 || found.some(({ given }) => !isWithheld(given))) return;
+    throw new ConfigError(
+      found[0]!.source,
+      "raftkv run has withheld it, and the node would start unprotected: Set it in the command " +
+        "after --, as with env NAME=VALUE",
+    );
+  }
+
+  #find(setting: Setting<unknown>): { source: string; given: unknown } | null {
+    return this.#findAll(setting).find(({ given }) => !isWithheld(given)) ?? null;
+  }
+
+  /** Returns the values of a setting in all sources; the first overrides the others. */
+  #findAll({ name, isSecret }: Setting<unknown>): { source: string; given: unknown }[] {
     const { flags, env, file, program } = this.#sources;
     const option = program?.given.get(name);
-    if (option !== undefined) return { source: option.source, given: option.text };
-    const flag = flags[name];
-    if (flag !== undefined && isSecret !== true) return { source: `--${name}`, given: flag };
-    const variable = env[variableOf(name)];
-    if (variable !== undefined) return { source: variableOf(name), given: variable };
-    const field = this.#fields.get(fieldOf(name));
-    if (field === undefined || file === null) return null;
-    return { source: `${file.path}: "${fieldOf(name)}"`, given: field };
+    return [
+      ...option === undefined ? [] : [{ source: option.source, given: option.text }],
+      ...isSecret === true ? [] : [{ source: `--${name}`, given: flags[name] }],
+      { source: variableOf(name), given: env[variableOf(name)] },
+      { source: `${file?.path}: "${fieldOf(name)}"`, given: this.#fields.get(fieldOf(name)) },
+    ].filter(({ given }) => given !== undefined);
   }
 }
 

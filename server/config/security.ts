@@ -63,9 +63,11 @@ export function describeSecret(names: SettingNames): string {
 /**
  * Reads the settings for the cluster secret and the root token.
  *
- * @throws {ConfigError} if two settings contradict each other
+ * @throws {ConfigError} if two settings contradict each other, or `raftkv run` has withheld one
  */
 export function readSecurity(reader: SettingReader): SecurityConfig {
+  reader.refuseWithheld([SECURITY_SETTINGS.rootToken, SECURITY_SETTINGS.rootTokenFile]);
+  reader.refuseWithheld([SECURITY_SETTINGS.secret, SECURITY_SETTINGS.secretFile]);
   const secret = reader.read(SECURITY_SETTINGS.secret);
   const secretFile = readFilePathSetting(reader, SECURITY_SETTINGS.secretFile);
   if (secret !== null && secretFile !== null) {

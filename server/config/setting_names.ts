@@ -3,7 +3,7 @@
 // spelling, and gives all three: see `describeFlagEnvAndOption`.
 
 import { optionOf, variableOf } from "@raftkv/core/api/setting-names";
-import { SECRET_SETTING_IDS, type SettingId } from "./variables.ts";
+import { SECRET_SETTING_IDS, type SettingId } from "@raftkv/core/api/variables";
 
 /** The way in which the operator gives settings. */
 type SettingStyle = "flags" | "options" | "variables";

@@ -108,6 +108,7 @@ export function readTls(reader: SettingReader, node: NodeAddresses): TlsConfig |
     `${names.of("tls-cert")} and ${names.of("tls-key")}`,
   ];
   if (mode === "off") {
+    if (given === null) reader.refuseWithout(names.of("tls-mode", "required"), [tlsHosts]);
     if (file === null) return null;
     throw wrong(`With ${off}, the node uses no certificates`);
   }

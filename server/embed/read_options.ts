@@ -17,7 +17,7 @@ import {
   SettingReader,
   withoutUrlPassword,
 } from "@raftkv/server/config";
-import { findMistakenVariable } from "@raftkv/server/variables";
+import { findMistakenVariable, isWithheld } from "@raftkv/core/api/variables";
 import {
   formatSettingsEntryName,
   optionNameOfSetting,
@@ -100,7 +100,10 @@ export function collectGivenSettings(
   for (const setting of NODE_SETTINGS) {
     const option = readSettingFromOptions(options, setting);
     const source = variableOf(setting.name);
-    const found = reader.read(setting) === null ? option : { source, text: variables![source]! };
+    const text = variables?.[source];
+    const variable = text === undefined ? null : { source, text };
+    // A withheld variable has no value. It yields to the option, and otherwise prevents the start.
+    const found = reader.read(setting) === null ? option ?? variable : variable;
     if (found !== null) given.set(setting.name, found);
   }
   refuseUndefinedSecurityOptions(options, given);
@@ -149,7 +152,7 @@ function readSettingFromOptions(
   for (const [source, value] of optionEntriesForSetting(options, setting)) {
     if (value === undefined || isEmptyOriginList(value, setting)) continue;
     const text = optionValueToFlagText(value, setting);
-    if (text === null || setting.parse(text) === null) {
+    if (text === null || (setting.parse(text) === null && !isWithheld(text))) {
       const found = setting.isSecret === true ? "" : `: ${inspectValue(value)}`;
       throw new ConfigError(source, `Expected ${describeExpectedValue(setting)}${found}`);
     }

@@ -115,7 +115,6 @@ const EXEMPT: Readonly<Record<string, readonly string[] | "all">> = {
   "server/proxy_bypass.ts": "all",
   "server/etcd/protocol/client.ts": "all",
   "server/log/reports.ts": ["Deno"],
-  "server/config/variables.ts": ["Deno"],
   // The simulator leaves out TLS and the files of credentials.
   "server/listener/tls_": ["node:events", "node:process", "node:stream", "node:tls"],
   "server/config/credential_files.ts": ["globalThis"],

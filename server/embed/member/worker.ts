@@ -10,7 +10,7 @@ import {
 } from "@raftkv/server";
 import type { ProgramSettings } from "@raftkv/server/config";
 import { formatLineAsText, isLogged } from "@raftkv/server/log";
-import { variableNamesToCheck } from "@raftkv/server/variables";
+import { variableNamesToCheck } from "@raftkv/core/api/variables";
 import { batching } from "../channel/batching.ts";
 import { transferablesOf } from "../channel/messages.ts";
 import { NodeEnd } from "../channel/node_end.ts";
@@ -42,7 +42,7 @@ workerScope.onmessage = ({ data }) => {
 };
 workerScope.postMessage({
   kind: "loaded",
-  variables: [...NODE_SETTINGS.map(({ name }) => variableOf(name)), ...variableNamesToCheck()],
+  variables: [...NODE_SETTINGS.map(({ name }) => variableOf(name)), ...variableNamesToCheck(Deno)],
 });
 
 /** Runs the node until it has ended. */

@@ -39,12 +39,13 @@ Deno.test("run withholds each secret setting, its file and the private keys, but
     const secrets = NODE_SETTINGS.filter(({ isSecret }) => isSecret).map(({ name }) => name)
       .flatMap((name) => [name, `${name}-file`]).concat("tls-key", "etcd-password").map(variableOf);
     const having = (value: string) => Object.fromEntries(secrets.map((name) => [name, value]));
-    let changed: unknown;
+    let changed = {};
     await raftkv(["run", "env/", "--allow-empty", "--", "app"], {
       env: { ...having("confidential"), RAFTKV_ENDPOINTS, RAFTKV_DATA: "data" },
       runProgram: (_, { env }) => Promise.resolve((changed = env) && 0),
     });
-    assertEquals(changed, having(""));
+    const found = JSON.stringify(changed).replaceAll(/withheld by raftkv run [\w-]{36}/g, "");
+    assertEquals(JSON.parse(found), having(""));
   }));
 
 Deno.test("run exits 2 without a prefix or --", () =>

@@ -1,9 +1,10 @@
 // The check for mistaken `RAFTKV_*` variables, and the commands and members that run it.
 
-import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotMatch, assertThrows } from "@std/assert";
 import { globSync, statSync } from "node:fs";
 import { NODE_SETTINGS, variableOf } from "@raftkv/server";
-import { findMistakenVariable } from "@raftkv/server/variables";
+import { findMistakenVariable } from "@raftkv/core/api/variables";
+import { userGivenEndpoints } from "../../../cli/connect/connection.ts";
 import { optionNameOfSetting } from "../../../server/embed/option_names.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { withNode } from "../../cli/in_process_node.ts";
@@ -14,7 +15,7 @@ import { heavy } from "../../support/heavy.ts";
 
 /** Returns why a variable is refused if it is the only one that is set. */
 function reasonFor(variable: string): string | undefined {
-  return findMistakenVariable([variable], (name) => name === variable ? "" : undefined)?.reason;
+  return findMistakenVariable([variable], (name) => name === variable ? "a" : undefined)?.reason;
 }
 
 const refusedAmong = (names: Iterable<string>) => [...names].filter(reasonFor);
@@ -118,4 +119,33 @@ Deno.test("a member checks the variables that Deno lets it see", heavy, async ()
     await start("--allow-env=RAFTKV_*,WS_*", { RAFTKV_JOINS: "a", RAFTKV_MEMBERS: "a" }),
     /^RAFTKV_MEMBERS: There/,
   );
+});
+
+Deno.test("an empty variable or flag never means the local cluster", async () => {
+  for (const RAFTKV_ENDPOINTS of ["", " ", ","]) {
+    const { code, stderr } = await raftkv(["version"], { env: { RAFTKV_ENDPOINTS } });
+    assertEquals(code, 2);
+    assertMatch(stderr, /RAFTKV_ENDPOINTS: It is empty/);
+  }
+  for (const flag of ["endpoints", "node"]) {
+    const invocation = {
+      flags: { all: (name: string) => name === flag ? [""] : [] },
+      context: { env: () => undefined },
+    };
+    assertThrows(() => userGivenEndpoints(invocation as never), Error, "empty list of endpoints");
+  }
+});
+
+Deno.test("the preload checks the variables that Deno lets it see", heavy, async () => {
+  using files = new TemporaryDirectory();
+  const app = files.write("app.ts", 'console.log("started");');
+  const preload = `--preload=${CHECKOUT}client/denokv/preload.ts`;
+  const start = (permissions: readonly string[], env: Record<string, string>) =>
+    outputOf([...permissions, preload, app], { RAFTKV_ENDPOINTS: "http://127.0.0.1:1", ...env });
+  const fewest = "--allow-env=RAFTKV_ENDPOINTS,RAFTKV_DATABASE,DENO_KV_DEFAULT_PATH";
+  const misspelled = { RAFTKV_DATABSE: "shop" };
+  assertMatch(await start(["--allow-env"], misspelled), /DATABSE: There .* RAFTKV_DATABASE\?/);
+  assertMatch(await start([fewest], { RAFTKV_DATABASE: "" }), /RAFTKV_DATABASE: It is empty/);
+  assertEquals(await start([fewest], misspelled), "started\n");
+  assertEquals(await start(["--allow-env", "--deny-env=HOME"], {}), "started\n");
 });

@@ -7,7 +7,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { RaftKV } from "@raftkv/embed";
 import { ConfigError, NODE_SETTINGS } from "@raftkv/server";
 import { SettingNames } from "../../../server/config/setting_names.ts";
-import { SECRET_SETTING_IDS } from "../../../server/config/variables.ts";
+import { SECRET_SETTING_IDS } from "@raftkv/core/api/variables";
 import { explainFence } from "../../../server/membership/stop_errors.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";

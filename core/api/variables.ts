@@ -1,12 +1,12 @@
 /**
- * The `RAFTKV_*` variables, and the check for mistaken ones. Every command runs that check, so this
- * module loads nothing else of the server.
+ * The `RAFTKV_*` variables, and the check for mistaken ones that the command line, a member and the
+ * preload of Deno KV share.
  *
  * @module
  */
 
-import { variableOf } from "@raftkv/core/api/setting-names";
-import { closestString } from "@raftkv/core/closest-string";
+import { closestString } from "../closest_string.ts";
+import { variableOf } from "./setting_names.ts";
 
 const PREFIX = "RAFTKV_";
 
@@ -94,9 +94,30 @@ const INPUT_VARIABLES = [
   ...["database", "etcd-password"],
 ].map(variableOf);
 
+/** The variables without which a client uses the local cluster, or the default database. */
+const DESTINATION_VARIABLES = ["endpoints", "database"].map(variableOf);
+
+/**
+ * The credentials without which a node would start all the same, and admit anyone. It fails by
+ * itself if it lacks another one.
+ */
+const PROTECTING_NAMES = ["secret", "secret-file", "root-token", "root-token-file"];
+
+/** The variables in which `raftkv run` leaves a placeholder, so that a node can tell that it lacks them. */
+export const PLACEHOLDER_VARIABLES: readonly string[] = PROTECTING_NAMES.map(variableOf);
+
+/** The beginning of such a placeholder. */
+export const WITHHELD = "withheld by raftkv run";
+
+/** Whether a value is the placeholder of a credential that `raftkv run` has withheld. */
+export function isWithheld(value: unknown): boolean {
+  return typeof value === "string" && value.startsWith(WITHHELD);
+}
+
 /** The variables that hold a credential of a node or a command, or name its file. */
 export const CREDENTIAL_VARIABLES: readonly string[] = [
-  ...["secret", "secret-file", "root-token", "root-token-file", "tls-key"],
+  ...PROTECTING_NAMES,
+  "tls-key",
   ...BUCKET_SECRET_NAMES,
   // A client certificate may be bound to a token.
   ...["token", "access-token", "token-file", "client-cert", "client-key", "etcd-password"],
@@ -116,7 +137,7 @@ const ADVICE_BY_OPTION_VARIABLE: Readonly<Record<string, string>> = {
   RAFTKV_APP_PROTECTS_API: "Use the option `appProtectsApi`",
 };
 
-/** A variable that is no setting, but was probably meant as one. */
+/** A variable that would not have the effect that its user expects. */
 interface MistakenVariable {
   /** Its name. */
   readonly variable: string;
@@ -124,25 +145,34 @@ interface MistakenVariable {
   readonly reason: string;
 }
 
+/** The parts of `Deno` that list the variables. */
+interface Runtime {
+  readonly env: { toObject(): object };
+  readonly permissions: {
+    querySync(query: { name: "env"; variable?: string }): { readonly state: string };
+  };
+}
+
 /**
  * Returns the names that {@linkcode findMistakenVariable} should check in this process; not all of
- * them are set. Without the permission to list all variables, these are only the names of embedded
- * options that Deno may read. It never asks for a permission.
+ * them are set. Without the permission to list all variables, these are the few that are known to
+ * need a check, if Deno may read them. It never asks for a permission.
  */
-export function variableNamesToCheck(): readonly string[] {
+export function variableNamesToCheck({ env, permissions }: Runtime): readonly string[] {
   const isGranted = (query: { readonly variable?: string }) =>
-    Deno.permissions.querySync({ name: "env", ...query }).state === "granted";
-  const listed = isGranted({}) ? Object.keys(Deno.env.toObject()) : [];
+    permissions.querySync({ name: "env", ...query }).state === "granted";
+  const listed = isGranted({}) ? Object.keys(env.toObject()) : [];
   return [
     ...listed.filter((name) => name.startsWith(PREFIX)),
-    ...Object.keys(ADVICE_BY_OPTION_VARIABLE).filter((variable) => isGranted({ variable })),
+    ...[...DESTINATION_VARIABLES, ...Object.keys(ADVICE_BY_OPTION_VARIABLE)]
+      .filter((variable) => isGranted({ variable })),
   ];
 }
 
 /**
- * Returns the first unknown variable that is set, and misspells, shortens or extends the name of a
- * known one or of an embedded option; null if there is none. Ignoring it could leave a store
- * unprotected, or send a write to the wrong cluster.
+ * Returns the first variable that is set by mistake; null if there is none. Either it chooses a
+ * cluster or database and is empty, or it misspells, shortens or extends the name of a known one or
+ * of an embedded option. Ignoring it could leave a store unprotected, or send a write to the wrong one.
  *
  * @param read Returns the value of a variable.
  */
@@ -151,6 +181,9 @@ export function findMistakenVariable(
   read: (name: string) => string | undefined,
 ): MistakenVariable | null {
   for (const variable of names) {
+    if (DESTINATION_VARIABLES.includes(variable) && /^[\s,]*$/.test(read(variable) ?? "unset")) {
+      return { variable, reason: "It is empty: Give it a value, or unset it" };
+    }
     const isExpected = !variable.startsWith(PREFIX) || INPUT_VARIABLES.includes(variable) ||
       PROGRAM_VARIABLE_PATTERN.test(variable) || KUBERNETES_VARIABLE_PATTERN.test(variable);
     const meant = isExpected ? undefined : nearestVariable(variable.toUpperCase());
