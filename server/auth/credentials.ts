@@ -90,8 +90,10 @@ export class Credentials implements Disposable {
   #builtInByHash: ReadonlyMap<string, string> | null = null;
   readonly #secretSetting: Parameters<typeof secretsWithCa>[1];
   readonly #derived = new DerivedCertificates();
-  /** The hosts of a derived certificate that the settings lack; null for any other certificate. */
-  readonly #foundHosts: Set<string> | null;
+  /** The hosts of a derived certificate; null for any other certificate. */
+  readonly #derivedHosts: Set<string> | null;
+  /** The variants of the certificates in use, by the further address that each names. */
+  readonly #byLocalHost = new Map<string, Certificates>();
 
   /** @throws {ConfigError} if a file cannot be used */
   constructor(
@@ -101,8 +103,9 @@ export class Credentials implements Disposable {
     const { clock, onEvent = () => {} } = options;
     const { secret, secretFile, rootToken = null, rootTokenFile, tls, names = FLAG_NAMES } = config;
     this.#secretSetting = { source: secretFile?.source ?? names.sourceOf("secret"), names };
-    const isDerived = derivedTlsOf(config) !== null;
-    this.#foundHosts = isDerived ? new Set() : null;
+    const derived = derivedTlsOf(config);
+    const isDerived = derived !== null;
+    this.#derivedHosts = derived && new Set(derived.hosts);
     const read = this.#readers = {
       certificates: () => tls === undefined ? null : this.#readCertificates(tls),
       secret: () => {
@@ -180,20 +183,29 @@ export class Credentials implements Disposable {
   /** Makes a derived certificate valid at once for a URL of the node. */
   coverUrl(url: string): void {
     const host = bareHostOfUrl(url);
-    if (this.#foundHosts === null || this.#foundHosts.has(host)) return;
-    this.#foundHosts.add(host);
+    if (this.#derivedHosts === null || this.#derivedHosts.has(host)) return;
+    this.#derivedHosts.add(host);
     this.reload();
   }
 
   /**
-   * Does the same for the address at which a connection has arrived, if the settings give no URL. A node
-   * on `0.0.0.0` has no other way to know its addresses without a further permission.
+   * Returns the certificates for a connection that has arrived at an address. If the settings give no
+   * URL, a derived certificate names that address too: a node on `0.0.0.0` has no other way to know its
+   * addresses without a further permission. It names no other found address, so that it does not depend
+   * on who has connected since the start.
    */
-  coverLocalAddress(address: string): void {
+  certificatesAt(address: string | undefined): Certificates | null {
+    const usual = this.certificates;
+    if (usual === null || this.#derivedHosts === null || address === undefined) return usual;
+    if (this.#validatorOptions.use.url !== null || isLoopback(address)) return usual;
     const url = urlOfAddress({ host: address.replace(/^::ffff:(?=\d+\.)/, ""), port: 0 });
-    const hasRoom = (this.#foundHosts?.size ?? Infinity) < FOUND_HOSTS_MAX;
-    if (!hasRoom || this.#validatorOptions.use.url !== null || isLoopback(address)) return;
-    if (URL.canParse(url)) this.coverUrl(url);
+    if (!URL.canParse(url)) return usual;
+    const host = bareHostOfUrl(url);
+    if (this.#byLocalHost.size >= LOCAL_HOSTS_MAX) return this.#byLocalHost.get(host) ?? usual;
+    return this.#byLocalHost.getOrInsertComputed(host, () => ({
+      ...usual,
+      ...this.#derived.issue([...this.#derivedHosts!, host]),
+    }));
   }
 
   /** Calls back after each change of the certificates, for as long as the credentials live. */
@@ -239,7 +251,7 @@ export class Credentials implements Disposable {
   #readCertificates(tls: TlsConfig): Certificates {
     if (!("hosts" in tls)) return readServerCertificates(tls);
     const secrets = secretsWithCa(this.secrets, this.#secretSetting);
-    const own = this.#derived.of(secrets, [...tls.hosts, ...this.#foundHosts!]);
+    const own = this.#derived.of(secrets, [...this.#derivedHosts!]);
     if (tls.ca === null) return own;
     return fittingInHandshake({ ...own, ca: own.ca + readChain(tls.ca) }, tls.ca);
   }
@@ -262,6 +274,7 @@ export class Credentials implements Disposable {
     this.#inUse?.[Symbol.dispose]();
     this.#inUse = renewal;
     this.#candidate = null;
+    this.#byLocalHost.clear();
     for (const onChange of this.#watchers) onChange(renewal.certificates);
     this.#onEvent({ kind: "reloaded", what: "certificates" });
   }
@@ -296,7 +309,7 @@ export class Credentials implements Disposable {
 const RELOAD_INTERVAL_MS = 1_000;
 
 /** A machine may accept a whole network of addresses, and each costs a new certificate. */
-const FOUND_HOSTS_MAX = 64;
+const LOCAL_HOSTS_MAX = 64;
 
 const SPACE_AROUND_SECRET_WARNING =
   "The secret begins or ends with white space, which is part of it: " +

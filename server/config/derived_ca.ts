@@ -83,4 +83,10 @@ export class DerivedCertificates {
     if (this.#own?.id !== id) this.#own = { id, ...all[0]!.issue(hosts) };
     return { cert: this.#own.cert, key: this.#own.key, ca: all.map(({ cert }) => cert).join("") };
   }
+
+  /** Issues a further certificate with the CA of the one that {@linkcode of} has last returned. */
+  issue(hosts: readonly string[]): CertAndKey {
+    const [first] = this.#authorities.values();
+    return first!.issue(hosts);
+  }
 }

@@ -69,8 +69,7 @@ export class TlsServer {
     // A connection that has ended during its wait fails here, and costs no handshake.
     const second = await readByte(raw);
     const stream = new TlsStream(raw);
-    if (localAddress !== undefined) this.#credentials.coverLocalAddress(localAddress);
-    const certificates = this.#credentials.certificates!;
+    const certificates = this.#credentials.certificatesAt(localAddress)!;
     const options = cachedTlsServerOptions(certificates);
     const secure = await stream.handshake(
       offersHttp2 ? options : { ...options, ALPNProtocols: ["http/1.1"] },

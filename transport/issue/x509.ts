@@ -41,9 +41,16 @@ export function createAuthority(
   return { key, cert: buildSignedCertificate(key, { name, key, days, prefix, extensions }) };
 }
 
-/** Issues a certificate with the key of an authority that {@linkcode createAuthority} made. */
-export function issue(authorityKey: string, { hosts, ...subject }: Subject): CertAndKey {
-  const key = newKey();
+/**
+ * Issues a certificate with the key of an authority that {@linkcode createAuthority} made.
+ *
+ * @param subject `key` is the subject's private key, by default a random one. It decides the serial
+ *   number, so no two different certificates of an authority may have the same.
+ */
+export function issue(
+  authorityKey: string,
+  { hosts, key = newKey(), ...subject }: Subject & { readonly key?: string | undefined },
+): CertAndKey {
   const isNode = hosts.length > 0;
   const extensions = [
     encodeExtension(BASIC_CONSTRAINTS_OID, encodeSequence(), DER_TRUE),

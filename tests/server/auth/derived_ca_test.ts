@@ -1,10 +1,19 @@
 // The CA that nodes derive from their secret, and the certificates that they issue with it.
 
-import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import { createHash, X509Certificate } from "node:crypto";
-import { ConfigError, type RunningNode } from "@raftkv/server";
+import { ConfigError, loadNodeConfig, type RunningNode } from "@raftkv/server";
 import { deriveCa, RaftKV } from "@raftkv/embed";
 import { deriveAuthority } from "@raftkv/transport/issue";
+import { Credentials } from "../../../server/auth/credentials.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 import {
   type Flags,
   InProcessCluster,
@@ -41,6 +50,52 @@ Deno.test("a secret gives the same CA in every release", () => {
     createHash("sha256").update(ca.raw).digest("hex"),
     "523f0b6cd22093fdf9dd8c492f8cc50e098e38742b9d1398aeb48c2ef2fd3aa0",
   );
+});
+
+Deno.test("a secret and a set of hosts give one certificate, with a key and serial number of its own", () => {
+  const authority = deriveAuthority("0123456789abcdef0123456789abcdef");
+  const own = authority.issue(["localhost", "10.0.0.1"]);
+  assertEquals(authority.issue(["10.0.0.1", "localhost", "10.0.0.1"]), own);
+  // If the content must change, `NODE_KEY_LABEL` must too.
+  assertEquals(
+    createHash("sha256").update(own.cert).digest("hex"),
+    "ab462cb6dfad36084cb61682ee1a9ceef9636aeef8c78e196a49430a7d6d1221",
+  );
+  const all = [
+    own,
+    authority.issue(["localhost", "10.0.0.2"]),
+    deriveAuthority(OTHER_SECRET).issue(["localhost", "10.0.0.1"]),
+  ];
+  const serialNumbers = [authority, ...all].map(({ cert }) =>
+    new X509Certificate(cert).serialNumber
+  );
+  assertEquals([new Set(all.map(({ key }) => key)).size, new Set(serialNumbers).size], [3, 4]);
+});
+
+Deno.test(
+  "a node without a directory shows the same certificate after a restart",
+  heavy,
+  async () => {
+    const options = { directory: ":memory:", listen: "127.0.0.1:0", tlsMode: "required" } as const;
+    const run = async () => {
+      await using kv = await RaftKV.open({ ...options, secret: OTHER_SECRET, onEvent() {} });
+      return (await certificateAt(kv.node.url, deriveCa(OTHER_SECRET))).raw;
+    };
+    assertEquals(await run(), await run());
+  },
+);
+
+Deno.test("the certificate at an address does not depend on where else the node was reached", () => {
+  const env = { RAFTKV_SECRET: OTHER_SECRET, RAFTKV_ROOT_TOKEN: "r".repeat(32) };
+  const config = loadNodeConfig({ flags: { listen: "0.0.0.0:8001" }, env, file: null });
+  const run = (addresses: readonly string[]) => {
+    using credentials = new Credentials(config, { clock: systemHost.clock });
+    return addresses.map((address) => credentials.certificatesAt(address)!.cert);
+  };
+  const addresses = ["127.0.0.1", "10.0.0.1", "192.168.0.1"];
+  const certificates = run(addresses);
+  assertEquals(run(addresses.toReversed()), certificates.toReversed());
+  assertStringIncludes(new X509Certificate(certificates[1]!).subjectAltName!, "10.0.0.1");
 });
 
 Deno.test(
