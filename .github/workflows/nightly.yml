@@ -22,7 +22,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }
@@ -33,7 +33,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false, fetch-depth: 0 }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }
@@ -43,7 +43,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }
@@ -55,7 +55,7 @@ jobs:
     env:
       DENO_VERSION: vx.x.x
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }
@@ -67,7 +67,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }

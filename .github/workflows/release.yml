@@ -25,7 +25,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false, fetch-depth: 0 }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }
@@ -50,7 +50,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }
@@ -85,7 +85,7 @@ jobs:
     env:
       TAG: ${{ vars.IMAGE }}:${{ github.ref_name }}-${{ matrix.architecture }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }
@@ -110,7 +110,7 @@ jobs:
       contents: read
       id-token: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }

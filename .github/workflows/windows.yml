@@ -17,7 +17,7 @@ jobs:
     runs-on: windows-2025
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }

@@ -1,8 +1,8 @@
 /**
  * `@std/assert` as a third party repackages it (tools/links/README.md).
- * That package has no types; the declarations are ours.
+ * The declarations are ours.
  *
  * @module
  */
 // @ts-types="./mod.d.ts"
-export * from "npm:deno-std@1.4.0/assert/mod.js";
+export * from "npm:deno-std@1.6.0/assert/mod.js";

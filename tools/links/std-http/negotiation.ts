@@ -1,8 +1,8 @@
 /**
  * `@std/http/negotiation` as a third party repackages it (tools/links/README.md).
- * That package has no types; the declarations are ours.
+ * The declarations are ours.
  *
  * @module
  */
 // @ts-types="./negotiation.d.ts"
-export * from "npm:deno-std@1.4.0/http/negotiation.js";
+export * from "npm:deno-std@1.6.0/http/negotiation.js";
