@@ -2,7 +2,7 @@
 // members and the spelling of strings. Works in all runtimes.
 
 import { endOfString, endOfValue, jsonTokens, skipSpace } from "@raftkv/core/api/json-scanner";
-import { isLostInJson, type KeyValueJson, typeNameOf } from "@raftkv/core/api";
+import { checkJsonValue, type KeyValueJson, typeNameOf } from "@raftkv/core/api";
 import { brand } from "../brand.ts";
 
 /**
@@ -156,9 +156,12 @@ export function stringifyLosslessly(
   numbers: ReadonlyMap<unknown, string> = new Map(),
 ): { readonly text: string; readonly isPlain: boolean } {
   const plain = JSON.stringify(value);
-  if (plain === undefined) throw notJsonError(value);
-  // These texts may hide a value that JSON cannot express, or a RawValue within the value.
-  const isPlain = numbers.size === 0 && !/null|\{\}|"json":/.test(plain);
+  let isPlain = numbers.size === 0;
+  checkJsonValue(value, "Cannot store a value", (part) => {
+    if (!(part instanceof RawValue)) return numbers.has(part) || undefined;
+    isPlain = false;
+    return part.encoding === undefined;
+  });
   if (typeof value === "string" || isPlain) return { text: plain, isPlain: true };
   const exact: string[] = [];
   // Random, so that no string of the program starts with it.
@@ -169,10 +172,7 @@ export function stringifyLosslessly(
     if (known === ROUNDING_COLLISION_MARKER) {
       throw new TypeError(`Cannot store a value: Two stored numbers both round to ${part}`);
     }
-    if (isRaw && part.encoding !== undefined) throw notJsonError("bytes");
-    if (known !== undefined) return mark + (exact.push(known) - 1);
-    if (isLostInJson(part)) throw notJsonError(part);
-    return part;
+    return known === undefined ? part : mark + (exact.push(known) - 1);
   });
   return {
     text: text.replace(
@@ -181,11 +181,6 @@ export function stringifyLosslessly(
     ),
     isPlain: exact.length === 0,
   };
-}
-
-function notJsonError(value: unknown): TypeError {
-  const name = typeof value === "object" ? value?.constructor.name : `${String(value)}`;
-  return new TypeError(`Cannot store a value: JSON cannot represent ${name}`);
 }
 
 /** Stands for -0 as a map key, since a `Map` does not distinguish -0 from 0. */

@@ -2,7 +2,7 @@
 // never crosses the network, so instances can keep their classes, and programs can call their
 // methods.
 
-import { mayHavePrivateMembers } from "./private_members.ts";
+import { mayHavePrivateMembers } from "@raftkv/core/api";
 
 /**
  * Returns a deep copy whose objects keep their classes. It does not copy frozen objects of

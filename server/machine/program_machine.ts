@@ -34,7 +34,7 @@ import type { Entry, StoredEntry } from "@raftkv/core/raft";
 import type { LeaderTime, StateMachine, StateRestorer } from "@raftkv/core/replica";
 import type { ApplyContext, MachineResult, StateMachineDefinition } from "./definition.ts";
 import { areStatesEqual } from "./equal_states.ts";
-import { mayHavePrivateFields } from "./private_members.ts";
+import { mayHavePrivateFields } from "@raftkv/core/api";
 import {
   copyResultForCaller,
   decodeResult,

@@ -140,7 +140,7 @@ Deno.test("propose rejects a command whose content JSON would drop (Set, Map, Re
     { directory: ":memory:" },
   );
   for (const part of [new Set([1]), new Map(), new ArrayBuffer(1), /a/, new Error("a")]) {
-    await assertRejects(() => group.propose(part), TypeError, "JSON would empty");
+    await assertRejects(() => group.propose(part), TypeError, "JSON cannot represent");
     await assertRejects(() => group.propose([{ part }]), TypeError, 'at "part"');
   }
   await assertRejects(() => group.propose(undefined), TypeError, "JSON has no value");
@@ -227,6 +227,6 @@ Deno.test("propose rejects a command object that has only private fields", async
     }),
     { directory: ":memory:" },
   );
-  await assertRejects(() => group.propose(new Step()), TypeError, "JSON would empty the Step");
+  await assertRejects(() => group.propose(new Step()), TypeError, "cannot represent the Step");
   assertEquals(await group.query(), 0);
 });
