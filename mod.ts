@@ -82,6 +82,7 @@ export {
   type BookmarkEvent,
   type BulkOptions,
   bytesOf,
+  type CaSource,
   type CertificateOptions,
   type ChangeJson,
   type ChangesAnswer,

@@ -97,7 +97,7 @@ export type {
   WatchOptions,
 } from "./watch/watch_event.ts";
 export type { Fetch } from "./connection/http.ts";
-export type { TlsOptions } from "./runtime/tls_options.ts";
+export type { CaSource, TlsOptions } from "./runtime/tls_options.ts";
 export type { RequestOptions } from "./request_options.ts";
 export type { OpenSocket, SocketLike } from "./connection/socket.ts";
 export type { Auth, CertificateOptions, TokenOptions } from "./auth.ts";

@@ -8,6 +8,7 @@
 import { type OperationName, type RequestOf, type ResponseOf, specOf } from "@raftkv/core/api";
 import { KvError } from "./kv_error.ts";
 import { type Fetch, readAttemptResult } from "./connection/http.ts";
+import { type PlainTextProofs, withPlainTextCheck } from "./connection/plain_text_check.ts";
 import { parseEndpoint } from "./wire/endpoint_url.ts";
 import { callOf, httpRequestOf, type OperationRequest } from "./wire/operation.ts";
 import { adjustFailureForResend } from "./connection/resending.ts";
@@ -42,6 +43,8 @@ export interface StoredBytes {
 
 const globalFetch: Fetch = (url, init) => fetch(url, init);
 const fetchOnce = nonResendingFetch(globalFetch);
+/** They outlive a connection, since the dashboard makes one for each request. */
+const proofs: PlainTextProofs = new Map();
 
 /**
  * Sends single requests to one node, without retries. A failed request rejects with a
@@ -97,7 +100,13 @@ export class NodeConnection {
     const { token, timeoutMs } = this.#options;
     const { target, ...init } = httpRequestOf(operation, { isKeyInQuery: true });
     const send = isMutatingRequest(operation) ? fetchOnce ?? globalFetch : globalFetch;
-    return send(this.#endpoint + target, {
+    const check = {
+      ask: globalFetch,
+      endpoints: [this.#endpoint],
+      proofs,
+      nowMs: () => performance.now(),
+    };
+    return (token ? withPlainTextCheck(send, check) : send)(this.#endpoint + target, {
       ...init,
       headers: { ...init.headers, ...headers, ...token && { authorization: `Bearer ${token}` } },
       signal: AbortSignal.timeout(timeoutMs),

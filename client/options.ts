@@ -9,7 +9,7 @@ import type { RequestOptions } from "./request_options.ts";
 import { revisionOf, type Seen } from "./txn/compare.ts";
 import { type Selection, SELECTION_OPTIONS } from "./txn/selection.ts";
 import type { OpenSocket } from "./connection/socket.ts";
-import type { TlsOptions } from "./runtime/tls_options.ts";
+import type { CaSource, TlsOptions } from "./runtime/tls_options.ts";
 import type { Timers } from "./time/timers.ts";
 import type { Storable } from "./txn/value.ts";
 import type { IncrementBounds, Lifetime } from "./txn/txn_operation.ts";
@@ -36,9 +36,9 @@ export interface ConnectOptions<Token extends TokenSource = string> {
   readonly token?: Token | undefined;
   /**
    * Certificates for `https` endpoints, in Deno and Node. The runtime's defaults apply if not given.
-   * With `ca`, an `http` endpoint beyond loopback is an error.
+   * With `ca`, an `http` endpoint beyond loopback is an error. `ca` may be a function.
    */
-  readonly tls?: TlsOptions;
+  readonly tls?: TlsOptions<CaSource>;
   /** Milliseconds for a request with all its retries; 10,000 if not given. */
   readonly timeoutMs?: number;
   /**

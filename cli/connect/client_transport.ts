@@ -9,6 +9,7 @@ import {
   denoSocketOpener,
   type DnsLookupTracker,
   fetchDnsTracker,
+  withCaRenewal,
   withoutFetchResends,
 } from "@raftkv/client/runtime";
 import { explainTlsFailure } from "@raftkv/server/credentials";
@@ -44,9 +45,12 @@ export function clientTransport(
   readonly lookups: DnsLookupTracker;
   readonly hasCa: boolean;
 } {
-  const connections = new HttpClientsByOrigin(host.tls);
-  const fetchDirectly = (url: string, init: RequestInit) =>
-    fetch(url, { ...init, ...connections.to(url) });
+  const { tls, rereadCa } = host;
+  const network = withCaRenewal(rereadCa === undefined ? tls : { ...tls, ca: rereadCa }, {
+    open: openNetwork,
+    nowMs: () => performance.now(),
+  });
+  const fetchDirectly = network.fetch;
   const refusing = new Set<string>();
   const untrusted = new Set<string>();
   let hasResponse = false;
@@ -91,10 +95,23 @@ export function clientTransport(
     token: host.token,
     fetch: send,
     fetchOnce: withoutFetchResends(send),
-    webSocket: denoSocketOpener(host.tls, (url) => connections.to(url)),
+    webSocket(url, protocol) {
+      const socket = network.webSocket(url, protocol);
+      socket.addEventListener("open", () => hasResponse = true);
+      return socket;
+    },
     lookups: fetchDnsTracker,
     hasCa: host.hasCa === true,
-    onClose: () => Promise.resolve(connections.close()),
+    onClose: () => Promise.resolve(network.close()),
+  };
+}
+
+function openNetwork(tls: ClientCredentials["tls"]) {
+  const connections = new HttpClientsByOrigin(tls);
+  return {
+    fetch: (url: string, init: RequestInit) => fetch(url, { ...init, ...connections.to(url) }),
+    webSocket: denoSocketOpener(tls, (url) => connections.to(url)),
+    close: () => connections.close(),
   };
 }
 

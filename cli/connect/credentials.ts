@@ -12,6 +12,8 @@ import { reasonOf, UsageError } from "../failures.ts";
 export interface ClientCredentials {
   readonly token?: string | undefined;
   readonly tls?: TlsOptions | undefined;
+  /** Returns the present CA, from the file that `tls.ca` came from; not given if that cannot change. */
+  readonly rereadCa?: (() => string) | undefined;
   /** Whether the user has given the CA, and so expects TLS. */
   readonly hasCa?: boolean;
 }
@@ -29,10 +31,38 @@ export function credentialsOf(
   return withUsageErrors(() => {
     const token = tokenOf(invocation);
     const tls = readTlsOptions(invocation, TLS_FLAG_NAMES);
-    if (tls?.ca !== undefined) return { token, tls, hasCa: true };
+    const caFile = fileFromFlagOrEnv(invocation, "cacert");
+    if (tls?.ca !== undefined) {
+      return {
+        token,
+        tls,
+        hasCa: true,
+        rereadCa: caRereader(caFile, tls.ca, () => readChain(caFile!)),
+      };
+    }
     const ca = endpoints.some((url) => /^https:/i.test(url)) ? implicitCaOf(invocation) : null;
-    return { token, tls: ca === null ? tls : { ...tls, ca } };
+    if (ca === null) return { token, tls };
+    const rereadCa = caRereader(secretFileOf(invocation), ca, () => implicitCaOf(invocation));
+    return { token, tls: { ...tls, ca }, rereadCa };
   });
+}
+
+/** Returns a function that reads a CA again, and returns the last good one while its file is unusable. */
+function caRereader(
+  file: { readonly path: string } | null,
+  ca: string,
+  read: () => string | null,
+): ClientCredentials["rereadCa"] {
+  if (file === null) return undefined;
+  return () => {
+    try {
+      // A pipe has its content only once, and a second read could wait for ever.
+      if (Deno.statSync(file.path).isFile) ca = read() ?? ca;
+    } catch {
+      // The file may be in the middle of its replacement. The refused certificate is reported.
+    }
+    return ca;
+  };
 }
 
 /**
@@ -60,8 +90,12 @@ function implicitCaOf(invocation: Invocation): string | null {
   return implicitCas.getOrInsertComputed(`${secrets}`, () => deriveCaOfSecrets(secrets, source));
 }
 
+function secretFileOf(invocation: Invocation<never, never>) {
+  return fileFromFlagOrEnv(invocation as Invocation<never, "secret-file">, "secret-file");
+}
+
 function clusterSecretsOf(invocation: Invocation<never, never>) {
-  const file = fileFromFlagOrEnv(invocation as Invocation<never, "secret-file">, "secret-file");
+  const file = secretFileOf(invocation);
   if (file !== null) return { secrets: readSecrets(file), source: file.source };
   const source = variableOf("secret");
   const secret = invocation.context.env(source);

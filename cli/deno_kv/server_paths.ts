@@ -1,6 +1,6 @@
 // Connects to any server of KV Connect, in version 2 or 3. It never sends the cluster's credentials.
 
-import { keepsTls } from "@raftkv/client/runtime";
+import { keepsTls, withPlainTextCheck } from "@raftkv/client/runtime";
 import { HttpClientsByOrigin } from "../connect/client_transport.ts";
 import type { Invocation } from "../command.ts";
 import { credentialsOf } from "../connect/credentials.ts";
@@ -31,6 +31,10 @@ export class KvConnectServerTransport implements KvConnectTransport {
   readonly #timeoutMs: number;
   readonly #signal: AbortSignal;
   readonly #connections: HttpClientsByOrigin;
+  readonly #fetch = withPlainTextCheck(
+    (url, init) => fetch(url, { ...init, ...this.#connections.to(url) }),
+    { endpoints: [], proofs: new Map(), nowMs: () => performance.now() },
+  );
   #access: EndpointAndCredentials | undefined;
 
   /** @throws {UsageError} if the URL is invalid, or there is no token */
@@ -114,12 +118,7 @@ export class KvConnectServerTransport implements KvConnectTransport {
     const signal = isWrite ? timeout : AbortSignal.any([this.#signal, timeout]);
     let status: number | undefined;
     try {
-      const response = await fetch(url, {
-        ...init,
-        ...this.#connections.to(url),
-        method: "POST",
-        signal,
-      });
+      const response = await this.#fetch(url, { ...init, method: "POST", signal });
       ({ status } = response);
       if (response.ok) return await response.bytes();
       const reason = shortened(printable((await response.text()).trim()), ERROR_TEXT_LENGTH_MAX);

@@ -27,9 +27,14 @@ export class EtcdTarget implements Disposable {
 
   constructor(invocation: Invocation, limits: CallTimeoutAndSignal) {
     const endpoints = endpointsOf(invocation);
+    const { token, tls, rereadCa } = credentialsOf(invocation, endpoints);
     // Ctrl-C must not abort a write that is in flight, because its outcome would then be unknown.
     const options = {
-      ...credentialsOf(invocation, endpoints),
+      token,
+      // Each new connection reads the CA again.
+      get tls() {
+        return rereadCa === undefined ? tls : { ...tls, ca: rereadCa() };
+      },
       ...limits,
       signal: new AbortController().signal,
     };

@@ -8,7 +8,8 @@
  * It also reads `RAFTKV_DATABASE`, `DENO_KV_ACCESS_TOKEN`, and the files of `RAFTKV_CACERT`,
  * `RAFTKV_CLIENT_CERT` and `RAFTKV_CLIENT_KEY`. A path still opens a local database.
  * Without `DENO_KV_ACCESS_TOKEN` it reads the file of `RAFTKV_TOKEN_FILE`, and reads it again when a node
- * refuses the token. Handles that are opened with the same credentials share their connections.
+ * refuses the token, as it does the CA after a refused certificate. Handles that are opened with the same
+ * credentials share their connections.
  *
  * Deno does not preload modules in workers. A worker opens the same database with Deno's own client,
  * unless it imports this module.
@@ -69,11 +70,16 @@ async function patchedOpenKv(path?: string | null): Promise<unknown> {
 }
 
 function openInCluster(database: string): DenoKv | Promise<DenoKv> {
-  const options = readConnectOptionsFromEnv();
+  const read = readConnectOptionsFromEnv();
+  const file = readNonBlankEnv(TLS_VARIABLES.ca);
+  let text = `${read.tls?.ca}`;
+  const ca = () => text = tryReadRegularFile(file!) ?? text;
+  // A file without a certificate fails now, instead of each call.
+  const options = text.includes("-----BEGIN ") ? { ...read, tls: { ...read.tls, ca } } : read;
   // The sanitizer expects a test's close() to free all that the test has opened, and nothing else.
   if (isTestRun()) return openKv({ ...options, database });
   return openKvWithClient(database, () => {
-    const credentials = credentialsCacheKey(options);
+    const credentials = credentialsCacheKey(read);
     if (latestSharedClient?.credentials !== credentials || !latestSharedClient.client.isReusable) {
       latestSharedClient = { credentials, client: new SharedClient(options) };
     }
@@ -84,15 +90,15 @@ function openInCluster(database: string): DenoKv | Promise<DenoKv> {
 /** Returns a text that changes whenever the token or a certificate does. */
 function credentialsCacheKey({ token, tls }: OpenKvOptions<TokenSource>): string {
   const file = typeof token === "function" ? readNonBlankEnv("RAFTKV_TOKEN_FILE") : undefined;
-  return JSON.stringify([tls, file, file === undefined ? token : tryReadRegularTokenFile(file)]);
+  return JSON.stringify([tls, file, file === undefined ? token : tryReadRegularFile(file)]);
 }
 
-function tryReadRegularTokenFile(file: string): string | null {
+function tryReadRegularFile(file: string): string | null {
   try {
     // A pipe can be read only once, and the client needs that read.
     return Deno.statSync(file).isFile ? Deno.readTextFileSync(file) : null;
   } catch {
-    // The client reports the cause if a node asks for a token.
+    // The client reports the cause if a node asks for a token, or keeps its CA.
     return null;
   }
 }

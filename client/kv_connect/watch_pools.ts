@@ -4,7 +4,10 @@
 
 import type { Fetch } from "../connection/http.ts";
 import { createClientTransport, type TransportOptions } from "../runtime/transport.ts";
+import { withCaRenewal } from "../runtime/ca_renewal.ts";
 import { http2Fetch } from "../runtime/choice.ts";
+import type { TlsOptions } from "../runtime/tls_options.ts";
+import { systemTimers } from "../time/timers.ts";
 
 /** A group of watches that use the same `fetch`, and so the same connection pool. */
 export interface WatchConnectionPool {
@@ -50,11 +53,13 @@ export class WatchPools {
   }
 
   #open(): WatchConnectionPool {
-    const { endpoints, token, tls, fetch: custom } = this.#options;
+    const { endpoints, token, tls, timers = systemTimers, fetch: custom } = this.#options;
+    // Every runtime that takes `tls` has HTTP/2.
+    const renewal = { open: (tls?: TlsOptions) => http2Fetch(tls)!, nowMs: () => timers.nowMs() };
     // A custom `fetch` must receive all requests.
-    const shared = custom === undefined ? http2Fetch(tls) : null;
+    const shared = custom === undefined ? withCaRenewal(tls, renewal) : null;
     if (shared === null) return this.#usual;
-    const { fetch } = createClientTransport({ endpoints, token, fetch: shared.fetch });
+    const { fetch } = createClientTransport({ endpoints, token, timers, fetch: shared.fetch });
     const pool: WatchConnectionPool = {
       // A proxy may speak only HTTP/1.1.
       fetch: (url, init) => fetch(url, init).catch(() => this.#usual.fetch(url, init)),

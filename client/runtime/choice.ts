@@ -65,7 +65,7 @@ export function http2Fetch(tls: TlsOptions = {}): FetchPool | null {
  * endpoint, so that they must use HTTP.
  */
 export function createInterceptionCheck(
-  tls: TlsOptions | undefined,
+  tls: object | undefined,
 ): (endpoint: string) => boolean {
   const runtime = detectRuntime();
   const isIntercepted = runtime === "deno"

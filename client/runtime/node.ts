@@ -45,7 +45,7 @@ function nodeSocketOpener(tls: TlsOptions | undefined): OpenSocket {
 }
 
 /** Whether a proxy or a mock may intercept the HTTP requests of a client with these TLS options. */
-export function isIntercepted(tls: TlsOptions | undefined): boolean {
+export function isIntercepted(tls: object | undefined): boolean {
   if (isFetchReplaced("internal/deps/undici") || isWebSocketMocked()) return true;
   return tls === undefined
     ? hasCustomDispatcher()

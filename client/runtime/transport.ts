@@ -6,16 +6,23 @@ import type { AccessToken } from "../connection/access_token.ts";
 import type { Transport } from "../connection/channel.ts";
 import type { Fetch } from "../connection/http.ts";
 import { type DnsLookupTracker, NOOP_DNS_TRACKER } from "../connection/lookups.ts";
+import { withPlainTextCheck } from "../connection/plain_text_check.ts";
 import type { ClientSocket, OpenSocket } from "../connection/socket.ts";
+import { systemTimers, type Timers } from "../time/timers.ts";
+import { parseEndpoint } from "../wire/endpoint_url.ts";
+import { withCaRenewal } from "./ca_renewal.ts";
 import { createNetwork, hasNetPermission, nonResendingFetch } from "./choice.ts";
 import type { FetchPool } from "./network.ts";
-import type { TlsOptions } from "./tls_options.ts";
+import { type CaSource, checkPem, type TlsOptions } from "./tls_options.ts";
 
 /** The options of `connect` that decide how the client connects to the nodes. */
 export interface TransportOptions {
   readonly endpoints: readonly string[];
   readonly token?: AccessToken | undefined;
-  readonly tls?: TlsOptions;
+  readonly tls?: TlsOptions<CaSource>;
+  readonly timers?: Timers | undefined;
+  /** Given by an embedded node, whose `fetch` uses no network. */
+  readonly direct?: unknown;
   readonly fetch?: Fetch;
   readonly fetchOnce?: Fetch;
   readonly webSocket?: OpenSocket | false;
@@ -46,7 +53,9 @@ export function createClientTransport(options: TransportOptions): OwnedTransport
   }
   const isCustom = options.fetch !== undefined;
   if (options.tls !== undefined) checkTls(options.tls);
-  const runtime = createNetwork(options.tls, isCustom ? [] : options.endpoints);
+  const nowMs = () => (options.timers ?? systemTimers).nowMs();
+  const open = (tls?: TlsOptions) => createNetwork(tls, isCustom ? [] : options.endpoints);
+  const runtime = withCaRenewal(options.tls, { open, nowMs });
   const base = {
     ...runtime,
     isChosen: Boolean(options.webSocket),
@@ -61,17 +70,30 @@ export function createClientTransport(options: TransportOptions): OwnedTransport
   if (token === undefined || (token.current === undefined && !token.isPending)) {
     return { ...base, fetch, fetchOnce, webSocket };
   }
-  const authorized = (fetch: Fetch): Fetch => (url, init) => {
-    if (token.current === undefined) return fetch(url, init);
-    const authorization = `Bearer ${token.current}`;
-    return fetch(url, { ...init, headers: { ...init.headers, authorization } });
+  const check = {
+    ask: fetch,
+    endpoints: options.endpoints.map(parseEndpoint),
+    proofs: new Map(),
+    nowMs,
+  };
+  const authorized = (send: Fetch): Fetch => {
+    const guarded = options.direct === undefined ? withPlainTextCheck(send, check) : send;
+    return (url, init) => {
+      if (token.current === undefined) return send(url, init);
+      const authorization = `Bearer ${token.current}`;
+      return guarded(url, { ...init, headers: { ...init.headers, authorization } });
+    };
   };
   return {
     ...base,
     fetch: authorized(fetch),
     fetchOnce: fetchOnce && authorized(fetchOnce),
     webSocket: webSocket &&
-      ((url, protocol) => withSocketAuthentication(webSocket(url, protocol), token)),
+      ((url, protocol) => {
+        const socket = webSocket(url, protocol);
+        socket.addEventListener("close", () => check.proofs.clear());
+        return withSocketAuthentication(socket, token);
+      }),
   };
 }
 
@@ -102,11 +124,10 @@ function withSocketAuthentication(socket: ClientSocket, token: AccessToken): Cli
 
 const TLS_OPTIONS: OptionNames<TlsOptions> = { ca: true, cert: true, key: true };
 
-function checkTls(tls: TlsOptions): void {
+function checkTls(tls: TlsOptions<CaSource>): void {
   checkOptionNames(tls, TLS_OPTIONS);
   for (const [name, text] of Object.entries(tls)) {
-    if (text === undefined || `${text}`.includes("-----BEGIN ")) continue;
-    throw new TypeError(`Cannot use tls.${name}: Expected the contents of a PEM file`);
+    if (text !== undefined && (name !== "ca" || typeof text !== "function")) checkPem(name, text);
   }
   if ((tls.cert === undefined) !== (tls.key === undefined)) {
     throw new TypeError("Cannot use tls: A client certificate needs both cert and key");

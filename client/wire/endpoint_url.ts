@@ -26,13 +26,13 @@ export function tryParseEndpoint(text: string): string | null {
 }
 
 /** Whether a request to a URL would cross the network in clear text. */
-function isClearText(url: string): boolean {
-  return tryParseEndpoint(url)?.startsWith("http:") === true && !isLoopbackUrl(new URL(url));
+export function isClearText(text: string): boolean {
+  const url = URL.canParse(text) ? new URL(text) : null;
+  return url?.protocol === "http:" && !isLoopbackUrl(url);
 }
 
 /**
- * Checks the endpoints of a program that has given a CA, and so expects TLS. A node's refusal would come
- * after the token.
+ * Checks the endpoints of a program that has given a CA, and so expects TLS.
  *
  * @throws {TypeError} if one is an `http` URL beyond loopback
  */

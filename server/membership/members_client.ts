@@ -2,9 +2,10 @@
 
 import { errorMessageOf } from "@raftkv/core";
 import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
+import { isLoopbackUrl } from "@raftkv/core/api/address";
 import type { QuorumConfirmedMemberList, RosterAnswer } from "@raftkv/core/replica";
 import type { Member, NodeId } from "@raftkv/core/raft";
-import { DNS_LOOKUP_MS_MAX, setDialTimer, UnansweredLookupError } from "@raftkv/transport";
+import { DNS_LOOKUP_MS_MAX, hasTls, setDialTimer, UnansweredLookupError } from "@raftkv/transport";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
 import { explainTlsFailure } from "../config/tls_failure.ts";
@@ -177,14 +178,19 @@ async function fetchMembersEndpoint(
   using limits = new DisposableStack();
   try {
     const at = `${url}/cluster/${path}?timeout=${timeoutMs}ms${consistency}`;
-    const responding = host.network.fetch(at, {
-      ...init,
-      headers,
-      signal: ended,
-    }, credentials?.certificates ?? null);
+    const get = (url: string, init = { headers: {} }) =>
+      host.network.fetch(url, { ...init, signal: ended }, credentials?.certificates ?? null);
+    const isTokenExposed = "authorization" in headers && !hasTls(url) &&
+      !isLoopbackUrl(new URL(url));
+    const responding = isTokenExposed ? get(`${url}/version`) : get(at, { ...init, headers });
     // The timers must see the lookup that has just begun.
     limits.defer(setDialTimer(timers, { ...lookup, limitMs, onTimeout: () => timeout.abort() }));
-    const response = await responding;
+    let response = await responding;
+    // A node that requires TLS says so with a 400, and must not get the token in clear text.
+    if (isTokenExposed && response.status !== 400) {
+      await response.text();
+      response = await get(at, { ...init, headers });
+    }
     return { headers: response.headers, text: await response.text() };
   } catch (error) {
     signal.throwIfAborted();

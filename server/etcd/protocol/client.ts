@@ -9,7 +9,7 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node
 import { unescape } from "node:querystring";
 import type { Duplex } from "node:stream";
 import { concatBytes } from "@raftkv/core/bytes";
-import { hostAndPortOf } from "@raftkv/core/api/address";
+import { hostAndPortOf, isLoopbackUrl } from "@raftkv/core/api/address";
 import { connectTcp, connectTls, hasTls, UnansweredLookupError } from "@raftkv/transport";
 import { MESSAGE_PREFIX_BYTES } from "../../listener/grpc.ts";
 import { messageTypeNamed } from "./message_type.ts";
@@ -60,6 +60,8 @@ const RESPONSE_TOO_LARGE_ERROR = new GrpcError(
   STATUS.resourceExhausted,
   "The response is larger than 64 MiB",
 );
+/** gRPC has no status for `tls_required`, so its message tells it, in every release. */
+const TLS_REQUIRED_PREFIX = "This node requires TLS";
 /**
  * A single zero byte. In etcd it is the smallest key, and as `range_end` it means that the range
  * has no end.
@@ -147,24 +149,31 @@ export class EtcdClient implements Disposable {
     const method = METHODS[name];
     const chunks = [...encodeInChunks(messageTypeNamed(method.request), request)];
     const body = concatBytes(chunks.filter((chunk) => chunk !== null));
-    const response = await this.#exchange(method.grpcPath, body);
+    this.#options.signal.throwIfAborted();
+    const session = await this.#connected();
+    const response = await this.#exchange(session, {
+      path: method.grpcPath,
+      body,
+      token: this.#token,
+    });
     return decode(
       messageTypeNamed(method.response),
       response.subarray(MESSAGE_PREFIX_BYTES),
     ) as never;
   }
 
-  async #exchange(path: string, body: Uint8Array): Promise<Uint8Array> {
+  async #exchange(
+    session: ClientHttp2Session,
+    { path, body, token }: { path: string; body: Uint8Array; token?: string | undefined },
+  ): Promise<Uint8Array> {
     const { signal, timeoutMs } = this.#options;
-    signal.throwIfAborted();
-    const session = await this.#connected();
     signal.throwIfAborted();
     const stream = session.request({
       ":method": "POST",
       ":path": path,
       "content-type": "application/grpc",
       "te": "trailers",
-      ...this.#token === undefined ? {} : { token: this.#token },
+      ...token === undefined ? {} : { token },
     });
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
     const chunks: Uint8Array[] = [];
@@ -211,7 +220,29 @@ export class EtcdClient implements Disposable {
     const socket = await this.#openSocket();
     const options = { createConnection: () => socket };
     // The streams of a session report its errors.
-    return this.#session = connect(this.url, options).on("error", () => {});
+    const session = connect(this.url, options).on("error", () => {});
+    try {
+      await this.#checkPlainText(session);
+      this.#disposed.signal.throwIfAborted();
+    } catch (error) {
+      session.destroy();
+      throw error;
+    }
+    return this.#session = session;
+  }
+
+  /** Throws unless a new connection may carry a token or password: its node must not require TLS. */
+  async #checkPlainText(session: ClientHttp2Session): Promise<void> {
+    if (hasTls(this.url) || isLoopbackUrl(new URL(this.url))) return;
+    const empty = new Uint8Array(MESSAGE_PREFIX_BYTES);
+    await this.#exchange(session, { path: METHODS.healthCheck.grpcPath, body: empty }).catch(
+      (error) => {
+        // Any other refusal shows that the server takes calls in plain text.
+        const isServed = error instanceof GrpcError && error.code !== STATUS.unavailable &&
+          !error.message.startsWith(TLS_REQUIRED_PREFIX);
+        if (!isServed) throw error;
+      },
+    );
   }
 
   async #openSocket(): Promise<Duplex> {
