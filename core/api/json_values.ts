@@ -14,7 +14,7 @@ type Judge = (part: unknown) => boolean | undefined;
  * Checks that a value consists only of:
  *
  * - strings, finite numbers, booleans and null;
- * - arrays without holes or undefined items;
+ * - arrays, whose undefined items become null;
  * - plain objects and instances of a program's classes, whose undefined properties are dropped;
  * - valid dates, and other objects whose `toJSON` returns such a value, but no `Buffer`.
  *
@@ -30,7 +30,7 @@ export function checkJsonValue(value: unknown, action: string, judge?: Judge): v
   for (let holder; (holder = pending.pop()) !== undefined;) {
     if (Array.isArray(holder)) {
       for (let at = 0; at < holder.length; at++) {
-        if (!isAccepted(holder[at], pending, judge)) throw refusal(action, holder[at], at);
+        if (!isAccepted(holder[at] ?? null, pending, judge)) throw refusal(action, holder[at], at);
       }
       continue;
     }

@@ -46,8 +46,6 @@ const REFUSED: readonly (readonly [unknown, string])[] = [
   [new Sealed(), "the Sealed"],
   [Object.assign(new Point(), { y: Infinity }), "Infinity"],
   [{ toJSON: () => [NaN] }, "NaN"],
-  [[undefined], "undefined"],
-  [new Array(1), "undefined"],
   [() => 1, "a function"],
   [Symbol("a"), "a symbol"],
 ];
