@@ -25,8 +25,8 @@
 // A message without a delay is ready whatever the clock of a consumer says. Serial and versionstamp
 // make keys unique, and keep the order of one database handle's messages with the same time.
 //
-// Messages with an id have their own folders, since consumers of `da756572` would not maintain their
-// records. Each such folder directly follows its counterpart, so that one range covers both.
+// Messages with an id have their own folders, since each has a record that must move with it. Each
+// such folder directly follows its counterpart, so that one range covers both.
 
 import { isDatabaseName } from "../api/database_name.ts";
 

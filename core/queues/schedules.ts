@@ -6,7 +6,7 @@ export interface ScheduleRecord {
   readonly schedule: string;
   /** No time up to this one is enqueued any more. */
   readonly throughMs: number;
-  /** The next due time. Copies of `da756572` leave it as it is, so it counts only after `throughMs`. */
+  /** The next due time. A stored record may lack it or have a stale one, so it counts only after `throughMs`. */
   readonly nextMs?: number;
 }
 

@@ -17,7 +17,7 @@ const folders = async (kv: DenoKv) =>
     .filter((folder) => folder !== "signal");
 
 Deno.test(
-  "clients that replace one id at once leave one message, where older listeners do not look",
+  "clients that replace one id at once leave one message, in the folders for ids",
   heavy,
   async () => {
     await using kv = await open();
