@@ -4,7 +4,7 @@ import { CHECKOUT } from "../../tests/support/harness/checkout.ts";
 import { run, runOrThrow } from "../../tools/run.ts";
 
 /** The commit of the last release. */
-export const LAST_RELEASE = "da756572";
+export const LAST_RELEASE = "154afb55";
 
 /** Whether the Git history has a commit. An archive or a shallow clone may not. */
 export async function hasCommit(commit: string): Promise<boolean> {

@@ -108,15 +108,15 @@ const LISTENER = `
   import { openKv } from "@raftkv/denokv";
   await using kv = await openKv(common);
   const stop = new AbortController();
+  const jobs = [];
   await kv.listenQueue((job) => {
-    if (job !== "retried") Deno.exit(1);
-    checks++;
-    stop.abort();
+    if (jobs.push(job) === 3) stop.abort();
   }, { leaseMs: 100, signal: stop.signal });
+  console.log(jobs.sort().join());
 `;
 
 Deno.test(
-  "[system] a listener of the last release takes today's retries, and leaves messages with ids alone",
+  "[system] a listener of the last release takes today's waiting, retried and abandoned messages",
   needs(historyOf(LAST_RELEASE)),
   () =>
     withRelease(LAST_RELEASE, async ({ directory }) => {
@@ -133,13 +133,11 @@ Deno.test(
         await until("the retry", async () => (await kv.queueStats()).delayed === 1);
       }
       await kv.enqueue("waiting", { messageId: "b" });
-      assertEquals(await kv.runDelayed({ all: true }), 1);
-      await Deno.writeTextFile(
-        `${directory}/program.ts`,
-        `${PRELUDE}${LISTENER}console.log(checks);`,
-      );
+      await kv.runDelayed({ all: true });
+      await Deno.writeTextFile(`${directory}/program.ts`, `${PRELUDE}${LISTENER}`);
       const args = ["run", "--quiet", "--no-check", "--allow-all", "program.ts", ...cluster.urls];
-      assertEquals(parseInt(await runOrThrow(Deno.execPath(), args, { cwd: directory })), 1);
-      assertEquals((await drain(kv)).sort(), ["claimed", "waiting"]);
+      const jobs = await runOrThrow(Deno.execPath(), args, { cwd: directory });
+      assertEquals(jobs.trim(), "claimed,retried,waiting");
+      assertEquals(await drain(kv), []);
     }),
 );

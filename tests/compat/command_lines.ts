@@ -129,6 +129,14 @@ const ASKED: readonly Asked[] = [
   ["sync - other/ --allow-non-atomic --yes --json", SETTINGS],
   ["run none/ --allow-empty -- true"],
   ["token revoke till --yes --json"],
+  ["queue pause default --json"],
+  ["queue show default --json"],
+  ["queue resume default --json"],
+  ["queue run default --all --json"],
+  ["queue discard default --delayed --all --yes --json"],
+  ["queue retire default/cron:none --yes --json"],
+  ["role del team --yes --json"],
+  ["ca --json"],
 ];
 
 /** All runs, in their order. `NODE` stands for the URL of the node, and `FOLDER` for an empty folder. */

@@ -32,6 +32,7 @@ export const GOLDEN_SETS: readonly string[] = [
   "v10/7152ec6f",
   "v10/5a10da47",
   "v11/da756572",
+  "v11/154afb55",
 ];
 
 /**
@@ -46,7 +47,11 @@ export const MACHINE_SETS: Readonly<Record<string, number>> = {
   "13c6f511": 7,
   "5a10da47": 10,
   "da756572": 11,
+  "154afb55": 11,
 };
+
+/** The sets with a backup directory, a bucket, a restored store and a derived CA, by their commits. */
+export const BACKUP_SETS: readonly string[] = ["154afb55"];
 
 /** The port whose listener owns those of {@linkcode MACHINE_MEMBERS}. */
 export const MACHINE_PORT = 32_010;

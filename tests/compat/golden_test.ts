@@ -15,7 +15,13 @@ import { until } from "../support/harness/until.ts";
 import { GoldenArchive } from "../support/harness/golden_archive.ts";
 import { assertDatabase } from "./golden_database.ts";
 import { assertVersionWithOneDown, untilLatestVersion } from "./golden_versions.ts";
-import { GOLDEN_PORTS, GOLDEN_SETS, MACHINE_SETS, reservePorts } from "./golden_set.ts";
+import {
+  BACKUP_SETS,
+  GOLDEN_PORTS,
+  GOLDEN_SETS,
+  MACHINE_SETS,
+  reservePorts,
+} from "./golden_set.ts";
 import { ask, assertAsNoted, type Noted, readNoted } from "./noted.ts";
 import { LAST_RELEASE, LAST_RELEASE_CLUSTER_VERSION } from "./release.ts";
 import { BEFORE_RELEASE, needs, slow } from "../support/needs.ts";
@@ -30,7 +36,8 @@ const FAILURES = ["failed", "internal_error"];
 /** The field and the header with the revision of the whole store. */
 const REVISIONS = ["revision", "raftkv-revision"];
 
-Deno.test("the last release has recorded files of the store and of a custom state machine", () => {
+Deno.test("the last release has recorded files of the store, of a custom state machine and of backups", () => {
+  assertEquals(BACKUP_SETS.at(-1), LAST_RELEASE);
   assertEquals(GOLDEN_SETS.at(-1), `v${LAST_RELEASE_CLUSTER_VERSION}/${LAST_RELEASE}`);
   assertEquals(MACHINE_SETS[LAST_RELEASE], LAST_RELEASE_CLUSTER_VERSION);
 });

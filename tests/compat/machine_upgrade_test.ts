@@ -7,38 +7,31 @@ import { Places } from "../server/machine/releases.ts";
 import { needs } from "../support/needs.ts";
 import { type JournalCommand, journalOf, lineOf, type Receipt } from "./journal.ts";
 import { installJournal, JournalProcess } from "./journal_process.ts";
-import {
-  historyOf,
-  LAST_RELEASE,
-  LAST_RELEASE_CLUSTER_VERSION,
-  LAST_RELEASE_OLDEST_VERSION,
-  withRelease,
-} from "./release.ts";
+import { historyOf, LAST_RELEASE, LAST_RELEASE_CLUSTER_VERSION, withRelease } from "./release.ts";
 
 /** Three commands with it make a snapshot due. */
 const PADDING = "x".repeat(400_000);
 
-for (const clusterVersion of [LAST_RELEASE_OLDEST_VERSION, LAST_RELEASE_CLUSTER_VERSION]) {
-  Deno.test(
-    `[system] a custom state machine held at cluster version ${clusterVersion} survives a rolling upgrade from the last release, and a member's downgrade`,
-    needs(historyOf(LAST_RELEASE)),
-    () => withRelease(LAST_RELEASE, ({ directory }) => upgradeFrom(directory, clusterVersion)),
-  );
-}
+Deno.test(
+  "[system] a custom state machine survives a rolling upgrade from the last release, and a member's downgrade",
+  needs(historyOf(LAST_RELEASE)),
+  () => withRelease(LAST_RELEASE, ({ directory }) => upgradeFrom(directory)),
+);
 
-async function upgradeFrom(release: string, clusterVersion: number): Promise<void> {
+async function upgradeFrom(release: string): Promise<void> {
   await installJournal(release);
   await using places = new Places();
-  const optionsOf = (at: number, versionMax: number) => ({
+  const optionsOf = (at: number) => ({
     ...places.member(at),
-    settings: { "snapshot-log-bytes-min": 1_048_576, "cluster-version-max": versionMax },
+    settings: {
+      "snapshot-log-bytes-min": 1_048_576,
+      "cluster-version-max": LAST_RELEASE_CLUSTER_VERSION,
+    },
   });
   const startOld = (at: number, versions = [1]) =>
-    places.use(new JournalProcess(release, { ...optionsOf(at, clusterVersion), versions }));
+    places.use(new JournalProcess(release, { ...optionsOf(at), versions }));
   const startNew = async (at: number) =>
-    places.use(
-      await RaftKV.openMachine(journalOf([1, 2]), optionsOf(at, LAST_RELEASE_CLUSTER_VERSION)),
-    );
+    places.use(await RaftKV.openMachine(journalOf([1, 2]), optionsOf(at)));
   const lines: unknown[] = [];
   const write = async (
     member: { propose(command: JournalCommand): Promise<Receipt | null> },

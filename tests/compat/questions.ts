@@ -231,6 +231,9 @@ const ASKED: readonly Asked[] = [
   ["GET /cluster/comparison?timeout=60s"],
   ["GET /v1/search?prefix=shop/&contains=P/B&wholeKey=true&ignoreCase=true"],
   ["GET /v1/node/clients"],
+  ["DELETE /v1/kv?prefix="],
+  ["DELETE /v1/kv?all=true"],
+  ["POST /v1/txn", { body: '{"success": [{"delete": {"all": true}}]}' }],
 ];
 
 /** All requests, in their order. */

@@ -6,13 +6,10 @@ import { isInstalled } from "../support/harness/installed.ts";
 import type { Need } from "../support/needs.ts";
 
 /** The release whose programs keep working, and from which a rolling upgrade works. */
-export const LAST_RELEASE = "da756572";
+export const LAST_RELEASE = "154afb55";
 
 /** The newest cluster version that {@linkcode LAST_RELEASE} knows. */
 export const LAST_RELEASE_CLUSTER_VERSION = 11;
-
-/** The lowest cluster version at which {@linkcode LAST_RELEASE} can hold a cluster. */
-export const LAST_RELEASE_OLDEST_VERSION = 10;
 
 /** Returns a file with what {@linkcode LAST_RELEASE} accepts or answers. */
 export function promised(name: string): URL {

@@ -1,19 +1,19 @@
 // A cluster that changes between the last release and today's code, node by node, while clients of both write.
 
 import { assertEquals, assertGreater, assertLessOrEqual } from "@std/assert";
-import { connect } from "@raftkv/client";
-import { OLDEST_RUNNING_VERSION } from "@raftkv/core";
+import { connect, type ConnectOptions } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
+import { deriveCa } from "@raftkv/embed";
 import { Cluster } from "../support/harness/processes/cluster.ts";
 import { contentsOf } from "../process/contents.ts";
 import { NODE_MAIN, type ServedNode } from "../support/harness/processes/served_node.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import {
   historyOf,
   importBundled,
   LAST_RELEASE,
   LAST_RELEASE_CLUSTER_VERSION,
-  LAST_RELEASE_OLDEST_VERSION,
   withRelease,
 } from "./release.ts";
 import { Writers } from "./writers.ts";
@@ -29,9 +29,9 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] a rolling upgrade of a cluster that is held at an old version raises it, and loses and duplicates no write",
+  "[system] with derived certificates, a rolling upgrade and a downgrade lose and duplicate no write",
   needs(historyOf(LAST_RELEASE)),
-  () => withRelease(LAST_RELEASE, ({ main }) => upgradeHeld(main)),
+  () => withRelease(LAST_RELEASE, ({ main }) => upgradeAndDowngradeWithTls(main)),
 );
 
 Deno.test(
@@ -76,44 +76,26 @@ async function upgrade(main: string): Promise<void> {
   await database.set(["a"], 1);
 }
 
-async function upgradeHeld(main: string): Promise<void> {
-  // The leader must change only when the test moves it, since the first new one raises the version.
-  await using cluster = await Cluster.startSteady([
-    ...SMALL_LOG,
-    ...holding(LAST_RELEASE_OLDEST_VERSION),
-  ], {
-    main,
-  });
-  await using writers = await startWriters(cluster, main);
-  const [leader, first, second] = await leaderFirst(cluster);
-  using database = await openRemote(first.url);
-  await database.set(["a"], 1);
-  assertEquals(await versionAt(first), LAST_RELEASE_OLDEST_VERSION);
-  const upgraded = { cluster, main: NODE_MAIN, flags: holding(STATE_VERSIONS.latest) };
-
-  // A new follower installs a snapshot of the old version, and forwards writes to the old leader.
-  await beAway(first, upgraded);
-  await writers.more(100);
-  assertEquals(await versionAt(first), LAST_RELEASE_OLDEST_VERSION);
-
-  // The old members follow the rise in spite of their setting, also after a restart with it.
-  await first.client.moveLeader(first.id);
-  await writers.more(100);
-  await cluster.settled();
-  for (const node of cluster.nodes) {
-    assertEquals(await versionAt(node), OLDEST_RUNNING_VERSION.state);
+async function upgradeAndDowngradeWithTls(main: string): Promise<void> {
+  using files = new TemporaryDirectory();
+  const secret = crypto.randomUUID();
+  const credentials = { tls: { ca: deriveCa(secret) } };
+  await using cluster = await Cluster.start([
+    ...holding(LAST_RELEASE_CLUSTER_VERSION),
+    ...["--tls-mode", "required", "--secret-file", files.write("secret", secret)],
+  ], { main, hasTls: true, credentials });
+  await using writers = await startWriters(cluster, main, credentials);
+  for (const release of [NODE_MAIN, main]) {
+    for (const node of cluster.nodes) {
+      assertEquals(await node.stop(), { code: 0, signal: null });
+      node.main = release;
+      node.start();
+      // Members of both releases follow it.
+      await until(`${node.id} to lead`, () => node.client.moveLeader(node.id));
+      await writers.more(50);
+    }
   }
-  await beAway(second, { cluster, main });
-  await second.client.moveLeader(second.id);
-  await writers.more(100);
-
-  for (const node of [leader, second]) await beAway(node, upgraded);
-  assertEquals((await database.get(["a"])).value, 1);
-  await database.delete(["a"]);
   await assertNoWriteLost(cluster, writers);
-  for (const node of cluster.nodes) {
-    await until("the latest version", async () => await versionAt(node) === STATE_VERSIONS.latest);
-  }
 }
 
 async function downgrade(main: string): Promise<void> {
@@ -134,10 +116,14 @@ function holding(version: number): readonly string[] {
 }
 
 /** Starts clients of today and of the release whose program is `main`, and waits for their first writes. */
-async function startWriters({ urls }: Cluster, main: string): Promise<Writers> {
+async function startWriters(
+  { urls }: Cluster,
+  main: string,
+  credentials: Pick<ConnectOptions, "tls"> = {},
+): Promise<Writers> {
   const then: { connect: typeof connect } = await importBundled(main, "client/mod.ts");
   await using stack = new AsyncDisposableStack();
-  const writers = stack.use(new Writers({ urls, releases: [connect, then.connect] }));
+  const writers = stack.use(new Writers({ urls, releases: [connect, then.connect], credentials }));
   await writers.more(100);
   stack.move();
   return writers;
@@ -164,14 +150,10 @@ async function versionAt({ client }: ServedNode): Promise<number> {
   return (await client.status()).clusterVersion!;
 }
 
-/** Stops a node until only a snapshot can update it, and starts it with `main` and `flags`. */
+/** Stops a node until only a snapshot can update it, and starts it with `main`. */
 async function beAway(
   node: ServedNode,
-  { cluster, main, flags = [] }: {
-    readonly cluster: Cluster;
-    readonly main: string;
-    readonly flags?: readonly string[];
-  },
+  { cluster, main }: { readonly cluster: Cluster; readonly main: string },
 ): Promise<void> {
   const { revision = 1, lastIndex = 0 } = await node.status();
   // The smaller the state, the sooner the next snapshot.
@@ -181,7 +163,7 @@ async function beAway(
   const older = await snapshotAfter(lastIndex, cluster);
   await snapshotAfter(older, cluster);
   node.main = main;
-  node.start(flags);
+  node.start();
   await cluster.settled();
 }
 

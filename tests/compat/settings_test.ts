@@ -16,7 +16,7 @@ interface Case {
 /** The secret has no flag, because every user of the machine can read flags. */
 const SECRET: Setting = ["", "RAFTKV_SECRET", "secret", "a secret of the members"];
 
-/** The changelog's step for a cluster that keeps plain text beyond loopback. */
+/** For a cluster that keeps plain text beyond loopback. */
 const PLAIN_TEXT: Setting = ["tls-mode", "RAFTKV_TLS_MODE", "tlsMode", "off"];
 
 const CASES: Readonly<Record<string, Case>> = {
@@ -47,6 +47,16 @@ const CASES: Readonly<Record<string, Case>> = {
       PLAIN_TEXT,
     ],
     config: { join: ["http://a.test:1", "http://b.test:1"], replaces: "n3" },
+  },
+  "a restore of a moment": {
+    settings: [
+      ["backup-dir", "RAFTKV_BACKUP_DIR", "backupDir", "/srv/backups"],
+      ["restore", "RAFTKV_RESTORE", "restore", "5e1f09c3a7d24b68@2027-01-04T09:30:00Z"],
+    ],
+    config: {
+      backups: { directory: "/srv/backups" },
+      restore: { name: "5e1f09c3a7d24b68", momentMs: Date.UTC(2027, 0, 4, 9, 30) },
+    },
   },
   "timeouts, limits and CORS origins": {
     settings: [
@@ -116,7 +126,7 @@ for (const [name, { settings, config }] of Object.entries(CASES)) {
   });
 }
 
-Deno.test("the last release's settings with http URLs beyond loopback are refused with the changelog's step", () => {
+Deno.test("settings from before TLS was required, with http URLs beyond loopback, are refused with the changelog's step", () => {
   for (const { settings } of Object.values(CASES)) {
     if (!settings.includes(PLAIN_TEXT)) continue;
     const old = settings.filter((setting) => setting !== PLAIN_TEXT);

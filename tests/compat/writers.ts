@@ -2,7 +2,7 @@
 // acknowledged writes.
 
 import { assertEquals } from "@std/assert";
-import type { connect, KeyValueJson } from "@raftkv/client";
+import type { connect, ConnectOptions, KeyValueJson } from "@raftkv/client";
 import { until } from "../support/harness/until.ts";
 
 /** Longer than the restart of a node on a busy machine. */
@@ -16,6 +16,7 @@ export interface WritersOptions {
   readonly urls: readonly string[];
   /** The `connect` of each release. */
   readonly releases: readonly (typeof connect)[];
+  readonly credentials?: Pick<ConnectOptions, "tls" | "token">;
 }
 
 /**
@@ -31,10 +32,15 @@ export class Writers implements AsyncDisposable {
   readonly #givenUp = new AbortController();
   #failure: unknown = null;
 
-  constructor({ urls, releases }: WritersOptions) {
+  constructor({ urls, releases, credentials }: WritersOptions) {
     const clients = urls.flatMap((url, node) =>
       releases.map((open, release) => {
-        const options = { endpoints: [url], discover: false, timeoutMs: TIMEOUT_MS };
+        const options = {
+          endpoints: [url],
+          discover: false,
+          timeoutMs: TIMEOUT_MS,
+          ...credentials,
+        };
         const isHttp = (node + release) % 2 === 0;
         return open(isHttp ? { ...options, webSocket: false } : options);
       })

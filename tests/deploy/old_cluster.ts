@@ -93,10 +93,7 @@ export class OldCluster extends ManualCluster {
   ): Promise<void> {
     const urls = hosts.map((host) => `${ca === null ? "http" : "https"}://${host}:8001`);
     const caller = { token: this.#token, ...ca === null ? {} : { tls: { ca: this.read(ca) } } };
-    const releases = this.#connects.map((open): typeof connect => (options) =>
-      open({ ...options, ...caller })
-    );
-    await using writers = new Writers({ urls, releases });
+    await using writers = new Writers({ urls, releases: this.#connects, credentials: caller });
     await writers.more(20);
     await work();
     await writers.more(20);

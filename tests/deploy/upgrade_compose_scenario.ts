@@ -1,12 +1,11 @@
 // A scenario in which today's `deploy/compose.yaml` starts on the volumes of the last release's.
 
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { until } from "../support/harness/until.ts";
 import { ask } from "./ask.ts";
 import { readServices } from "./compose_file.ts";
 import { type Container, Engine } from "./engine.ts";
 import type { Stage } from "./scenario.ts";
-import { storedStateOf } from "./stored_state.ts";
 
 /** Input of the scenario, as JSON in its first argument. */
 export interface ComposeUpgrade extends Omit<Stage, "services"> {
@@ -30,24 +29,15 @@ try {
   await engine.open();
   Deno.copyFileSync(`${release}/dist/raftkv.js`, program);
   await up();
-  const [secret, token, ca] = [read("secret"), read("root.token"), read("ca.crt")];
+  const [secret, token, ca] = [read("secret"), read("root.token"), await raftkv(["ca"])];
   await raftkv(["put", "name", "RaftKV"]);
   await stop();
 
   Deno.writeFileSync(program, todaysBundle);
   Object.assign(services, today);
-  await checkRefused();
-  assertEquals([read("secret"), read("root.token")], [secret, token]);
-
-  // The files, their settings and their services are carried over.
-  Object.assign(services, old);
   await up();
+  assertEquals([read("secret"), read("root.token")], [secret, token]);
   await assertServed({ ca, token });
-  await stop();
-
-  Object.assign(services, today);
-  await up({ RAFTKV_TLS_MODE: "required" });
-  await assertServed({ ca: await raftkv(["ca"]), token });
 } catch (error) {
   for (const [name, { log }] of nodes) console.error(`${name}:\n${log}`);
   throw error;
@@ -55,27 +45,13 @@ try {
 // All its child processes end with it.
 Deno.exit(0);
 
-async function up(environment = {}): Promise<void> {
+async function up(): Promise<void> {
   await engine.runDependenciesOf("n1");
-  for (const name of NAMES) nodes.set(name, await engine.start(name, environment));
+  for (const name of NAMES) nodes.set(name, await engine.start(name));
 }
 
 async function stop(): Promise<void> {
   await Promise.all(nodes.values().map((node) => node.end("SIGTERM")));
-}
-
-/** The containers stay, unhealthy, with the steps in their logs. */
-async function checkRefused(): Promise<void> {
-  const data = () => Promise.all(NAMES.map((name) => storedStateOf(`${volumes}/${name}`)));
-  const before = await data();
-  await up();
-  for (const node of nodes.values()) {
-    await until("the node to stay", () => node.log.includes("waits to be stopped"));
-    assertStringIncludes(node.log, "set --tls-cert, --tls-key and --tls-ca as before");
-    assertEquals((await node.exec(image.healthcheck)).code, 1);
-    assertEquals((await node.end("SIGTERM")).code, 2);
-  }
-  assertEquals(await data(), before);
 }
 
 async function untilReady(): Promise<void> {

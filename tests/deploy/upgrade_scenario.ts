@@ -1,4 +1,4 @@
-// Scenarios in which a cluster of the last release gets today's, by the changelog and docs/security.md.
+// Scenarios in which a cluster of the last release gets today's, by docs/upgrading.md and docs/security.md.
 
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { ask } from "./ask.ts";
@@ -7,7 +7,7 @@ import { moveToOwnCa } from "./drills/own_ca.ts";
 import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
 import { OldCluster, type Releases } from "./old_cluster.ts";
 
-const STORIES = { throughEveryMode, toTlsAndBack, withFiles, aloneInPlainText };
+const STORIES = { asInstalled, throughEveryMode, toTlsAndBack, withFiles, aloneInPlainText };
 
 /** Input of the scenario, as JSON in its first argument. */
 export interface Upgrade extends Releases {
@@ -33,12 +33,23 @@ try {
 // All its child processes end with it.
 Deno.exit(0);
 
+/** The nodes derive their certificates, and the clients keep their CA file. */
+async function asInstalled(): Promise<void> {
+  await cluster.install();
+  await cluster.whileWriting(CA, async () => {
+    await cluster.change("today");
+    await operate(`deno run -A "${releases.last.checkout}/dist/raftkv.js" put by-hand yes`);
+    await operate("raftkv del by-hand");
+    await cluster.change("last");
+  });
+}
+
 async function throughEveryMode(): Promise<void> {
   await cluster.install(withoutTls);
   await cluster.whileWriting(null, async () => {
-    await cluster.assertRefused('use https in place of "http://10.0.0.1:8001"');
-    await cluster.assertRefused(SERVED, "s/http:/https:/g");
-    await cluster.change("today", mode("off"));
+    await cluster.assertRefused('use https in place of "http://10.0.0.1:8001"', NO_MODE);
+    await cluster.assertRefused(SERVED, `${NO_MODE}; s/http:/https:/g`);
+    await cluster.change("today");
   });
   await cluster.untilListed("http");
   await addTls();
@@ -47,27 +58,23 @@ async function throughEveryMode(): Promise<void> {
   await cluster.whileWriting(CA, () => cluster.change("last"));
 }
 
-/** The upgrade is the first step of adding TLS. The way back is that of docs/upgrading.md#downgrade. */
+/** The upgrade is the first step of adding TLS. The downgrade is the last step of the way back. */
 async function toTlsAndBack(): Promise<void> {
   await cluster.install(withoutTls);
   await addTls();
   const plain = "s/https:/http:/g";
   await cluster.whileWriting(CA, () => cluster.change("today", `${plain}; ${mode("optional")}`));
-  await cluster.whileWriting(null, async () => {
-    await cluster.change("today", mode("off"));
-    await cluster.change("last", NO_MODE);
-  });
+  await cluster.whileWriting(null, () => cluster.change("last", mode("off")));
   await cluster.untilListed("http");
 }
 
-/** Today's guide has no settings for the files. With them carried over, the clients need no change. */
 async function withFiles(): Promise<void> {
   await cluster.install();
+  await moveToOwnCa(cluster, (ca, work) => cluster.whileWriting(ca, work));
   await cluster.whileWriting(CA, async () => {
     await cluster.assertRefused(SERVED, "/^RAFTKV_TLS_/d");
     await cluster.change("today");
   });
-  await operate(`deno run -A "${releases.last.checkout}/dist/raftkv.js" put by-hand yes`);
 }
 
 /** No URL in its settings shows that its clients use plain text. */
@@ -79,9 +86,9 @@ async function aloneInPlainText(): Promise<void> {
       .replace(/(?<=RAFTKV_ENDPOINTS=[^,]+),.*/, "")
   );
   await cluster.whileWriting(null, async () => {
-    await cluster.assertRefused(SERVED);
+    await cluster.assertRefused(SERVED, NO_MODE);
     await operate(`scp "$BUNDLE" root@10.0.0.1:/usr/local/lib/
-      echo RAFTKV_TLS_MODE=off | ssh root@10.0.0.1 'cat >> /etc/raftkv.env && systemctl restart raftkv'
+      ssh root@10.0.0.1 systemctl restart raftkv
       ready 1`);
   }, [HOSTS[0]]);
 }
@@ -121,5 +128,6 @@ function mode(name: string): string {
 
 /** Returns the last release's guide for a cluster in plain text. */
 function withoutTls(lines: string): string {
-  return lines.replaceAll(/^RAFTKV_TLS_.*\n|RAFTKV_CACERT=\S+/gm, "").replaceAll("https:", "http:");
+  return lines.replace(/RAFTKV_CACERT=\S+/, "").replaceAll("https:", "http:")
+    .replace("RAFTKV_ID=", "RAFTKV_TLS_MODE=off\n$&");
 }

@@ -1,4 +1,4 @@
-// Upgrades from the last release beyond loopback, where today's release requires TLS.
+// Upgrades from the last release beyond loopback, with each kind of TLS.
 
 import { pathToFileURL } from "node:url";
 import { bundleModule, historyOf, LAST_RELEASE } from "../compat/release.ts";
@@ -11,6 +11,12 @@ import type { ComposeUpgrade } from "./upgrade_compose_scenario.ts";
 import type { Upgrade } from "./upgrade_scenario.ts";
 
 const NEEDS = [NETWORK_NAMESPACES, historyOf(LAST_RELEASE), BEFORE_RELEASE];
+
+Deno.test(
+  "[system] a cluster that the last release's guide has installed upgrades and goes back, and no write fails or is lost",
+  needs(...NEEDS),
+  () => tell("asInstalled"),
+);
 
 Deno.test(
   "[system] a plain cluster of the last release upgrades to TLS and goes back, and no write fails or is lost",
@@ -37,7 +43,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] deploy/compose.yaml keeps the secrets and the data of the last release's volumes, and derives no CA unasked",
+  "[system] deploy/compose.yaml keeps the secrets, the CA and the data of the last release's volumes",
   needs(...NEEDS),
   async () => {
     using directory = new TemporaryDirectory();

@@ -111,6 +111,10 @@ export const SUBTASKS = {
       "Record a release's files of a custom state machine: COMMIT ARCHIVE",
       "run -A tests/compat/write_golden_machine.ts",
     ],
+    backups: [
+      "Record a release's backup targets, a restore and its derived CA: COMMIT ARCHIVE",
+      "run -A tests/compat/write_golden_backups.ts",
+    ],
     responses: ["Record the last release's responses", "run -A tests/compat/write_answers.ts"],
   },
 } as const satisfies Record<string, Record<string, Subtask>>;

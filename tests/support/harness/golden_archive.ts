@@ -1,6 +1,7 @@
 // The zip archive of a golden set. `LOCK` and `reserve` are left out of its data directories: a node
 // creates them anew, and they hold no data.
 
+import { dirname } from "node:path";
 import { unzipSync, zipSync } from "fflate";
 
 const GOLDEN = new URL("../../storage/golden/", import.meta.url);
@@ -34,10 +35,10 @@ export class GoldenArchive {
       .map((path) => ({ name: path.slice(folder.length + 1), bytes: files[path]! }));
   }
 
-  /** Restores a member's data directory. */
+  /** Restores a member's data directory, or a backup directory. */
   async unpack(folder: string, to: string): Promise<void> {
-    await Deno.mkdir(to, { recursive: true, mode: 0o700 });
     for (const { name, bytes } of this.filesIn(folder)) {
+      await Deno.mkdir(dirname(`${to}/${name}`), { recursive: true, mode: 0o700 });
       await Deno.writeFile(`${to}/${name}`, bytes, { createNew: true, mode: 0o600 });
     }
   }
@@ -51,15 +52,20 @@ export class GoldenArchive {
 export class GoldenArchiveWriter {
   readonly #files: Record<string, Uint8Array> = {};
 
-  addText(path: string, text: string): void {
-    this.#files[path] = new TextEncoder().encode(text);
+  addBytes(path: string, bytes: Uint8Array): void {
+    this.#files[path] = bytes;
   }
 
-  /** Adds the data directory of a member that has ended. */
+  addText(path: string, text: string): void {
+    this.addBytes(path, new TextEncoder().encode(text));
+  }
+
+  /** Adds the data directory or backup directory of a member that has ended. */
   async addDirectory(folder: string, from: string): Promise<void> {
-    for await (const { name } of Deno.readDir(from)) {
+    for await (const { name, isDirectory } of Deno.readDir(from)) {
       if (WITHOUT_DATA.has(name)) continue;
-      this.#files[`${folder}/${name}`] = await Deno.readFile(`${from}/${name}`);
+      if (isDirectory) await this.addDirectory(`${folder}/${name}`, `${from}/${name}`);
+      else this.addBytes(`${folder}/${name}`, await Deno.readFile(`${from}/${name}`));
     }
   }
 
