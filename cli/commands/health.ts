@@ -37,7 +37,7 @@ export const healthCommand: Command = defineCommand({
     "and deletes: to fail then too, use --fail-on critical.",
     "It then lists the problems that it finds, each with a remedy. It checks for unreachable " +
     "members, broken links between members, versions, clocks, replicas that differ, " +
-    "certificates, tokens, quota, memory, disks, slow or pending disk syncs, stalled members, " +
+    "certificates, tokens, quota, memory, processors, disks, slow or pending disk syncs, stalled members, " +
     "backups, open ports, and the queues and schedules that the token may read. Findings cover all members, and need a token if the cluster " +
     "requires one. Without that token, --fail-on makes the command fail.",
   ],

@@ -12,6 +12,7 @@ import {
 } from "./backups.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterStatusAnswer, OtherBackupsJson } from "./json.ts";
+import { processorRemedyOf } from "./processor_findings.ts";
 import { describeFlagEnvAndOption } from "./setting_names.ts";
 
 /** Returns the findings about backups in the status of a cluster. */
@@ -53,18 +54,22 @@ function missingBackupFindings(
 /** A failure is the reason for a lag, so both make one finding. */
 function lateTargetFindings(
   target: TargetStatus,
-  { backups }: ClusterStatusAnswer,
+  { backups, nodes }: ClusterStatusAnswer,
 ): readonly Finding[] {
   const { trouble, isLate, behindMs = 0, lacksKey, isBucket } = target;
   if (!trouble && !isLate) return [];
   const lag = isLate ? `${describeTarget(target)} is ${describeLag(behindMs)}. ` : "";
   const isCritical = lacksKey || behindMs > BEHIND_MS_CRITICAL || (trouble && !backups?.last);
+  const writer = nodes.filter(({ id }) => id === target.nodeId);
+  const ofProcessor = trouble ? null : processorRemedyOf(writer, behindMs);
   return [{
     kind: "backup",
     level: isCritical ? "critical" : "warning",
     problem: `${lag}${trouble || "The leader is still writing to it"}.`,
     remedy: lacksKey
       ? "Give all members the same backup keys, one per line. If that key is lost, use a new prefix."
+      : ofProcessor !== null
+      ? ofProcessor
       : isBucket
       ? "Check the network to the bucket, its provider, and the credentials."
       : `Check the volume, the space and the owner of its ${

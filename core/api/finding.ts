@@ -18,6 +18,7 @@ export interface Finding {
     | "token"
     | "quota"
     | "memory"
+    | "processor"
     | "disk"
     | "sync"
     | "backup"

@@ -10,12 +10,14 @@ import { describeAge } from "./backups.ts";
 import { CLOCK_SKEW_MS_MAX, type Finding } from "./finding.ts";
 import type { ClusterStatusAnswer, HostJson, Onset } from "./json.ts";
 import { describeMemory } from "./memory.ts";
+import { busyProcessorFindings } from "./processor_findings.ts";
 import { ADD_SECRET_STEPS } from "./secret_advice.ts";
 import { describeFlagEnvAndOption } from "./setting_names.ts";
 import { stallFindings } from "./stall_findings.ts";
 import { HIGH_USAGE_FRACTION } from "../kv/memory/quota.ts";
 
 export { backupTargetsOf, describeLag, describeTarget } from "./backups.ts";
+export { processorRemedyOf } from "./processor_findings.ts";
 export { describeFile } from "./stall_findings.ts";
 export type { Finding, Onset };
 
@@ -23,6 +25,7 @@ export type { Finding, Onset };
 export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
   const all = [
     ...contentDifferenceFindings(status),
+    ...status.nodes.flatMap(busyProcessorFindings),
     ...stallFindings(status),
     ...[
       unreachableMemberFindings,
@@ -399,6 +402,7 @@ function unsavedStateFindings({ host, nodeId }: NodeHostStatus): readonly Findin
   }];
 }
 
+/** The node has already taken the delay of its event loop out of `syncMs`, batch by batch. */
 function slowSyncFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] {
   if (host?.syncMs === undefined || host.syncMs <= SLOW_SYNC_WARNING_MS) return [];
   return [{

@@ -306,10 +306,14 @@ export type HostJson = {
     /** The size limit of V8's heap. */
     readonly heapBytesMax: number;
   };
-  /** The typical duration of a log sync in the last five minutes; absent if there were too few. */
+  /** The typical duration of a log sync in the last five minutes, less what the event loop explains; absent if there were too few. */
   readonly syncMs?: number;
-  /** How long the node has been waiting for a disk sync; absent below five seconds. */
+  /** The typical delay of the event loop in the last five minutes, or ten seconds if that is longer; absent just after a start. */
+  readonly eventLoopDelayMs?: number;
+  /** How long the node has been waiting for a sync or another change on its disk; absent below five seconds. */
   readonly pendingSyncMs?: number;
+  /** The operation of `pendingSyncMs`, such as `a sync of snapshot.saving`; absent for a sync of the log. */
+  readonly pendingOperation?: string;
   /** The files of which a read has been pending for five seconds; absent if none. */
   readonly stalledReads?: readonly {
     /** The kind of file: `log`, `snapshot` or `scratch`. */
@@ -534,7 +538,7 @@ export type SampleJson = {
   readonly requestsPerSecond: number;
   /** The mean duration of the requests in `requestsPerSecond`; null if there were none. */
   readonly requestMs: number | null;
-  /** The mean time to write and sync one batch of the log; null if there was no batch. */
+  /** The mean time to write and sync one batch of the log, less what the event loop explains; null if there was no batch. */
   readonly fsyncMs: number | null;
 };
 

@@ -1,8 +1,10 @@
 // Health findings about work that makes no progress, and reads that fail, while the nodes still respond.
+// A disk is not blamed for a wait that a busy processor explains, which has a finding of its own.
 
 import { describeAge } from "./backups.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterStatusAnswer, NodeStatusJson } from "./json.ts";
+import { processorRemedyOf } from "./processor_findings.ts";
 
 /** Returns the findings about stalled commits, syncs, reads and followers, and damaged reads. */
 export function stallFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
@@ -13,7 +15,7 @@ export function stallFindings({ nodes }: ClusterStatusAnswer): readonly Finding[
     ...leaders.flatMap(stalledCommitFindings),
     ...nodes.flatMap(stalledSyncFindings),
     ...nodes.flatMap(stalledReadFindings),
-    ...leaders.flatMap(stalledFollowerFindings),
+    ...leaders.flatMap((leader) => stalledFollowerFindings(leader, nodes)),
     ...nodes.flatMap(damagedReadFindings),
   ];
 }
@@ -36,19 +38,26 @@ function stalledCommitFindings({ id, host }: NodeStatusJson): readonly Finding[]
 }
 
 function stalledSyncFindings({ id, host }: NodeStatusJson): readonly Finding[] {
-  // A full disk has a finding of its own.
-  if (host?.pendingSyncMs === undefined || host.shortOfRoom) return [];
+  if (host?.pendingSyncMs === undefined) return [];
+  // A log that only waits for space has a finding of its own.
+  if (host.shortOfRoom && host.pendingOperation === undefined) return [];
+  const { pendingSyncMs, pendingOperation = "a sync" } = host;
+  if (processorRemedyOf([{ id, host }], pendingSyncMs) !== null) return [];
   return [{
     kind: "sync",
     level: "warning",
-    problem: `The disk of ${id} has not finished a sync for ${describeAge(host.pendingSyncMs)}.`,
-    remedy:
-      "Check the volume, its free space and the kernel log. The node resumes when the sync ends.",
+    problem: `The disk of ${id} has not finished ${pendingOperation} for ${
+      describeAge(pendingSyncMs)
+    }.`,
+    remedy: "Check the volume, its free space and the kernel log. The node resumes when that ends.",
   }];
 }
 
-function stalledReadFindings({ id, host }: NodeStatusJson): readonly Finding[] {
-  return (host?.stalledReads ?? []).map(({ file, stalledMs }) => ({
+function stalledReadFindings(node: NodeStatusJson): readonly Finding[] {
+  const { id, host } = node;
+  const reads = (host?.stalledReads ?? [])
+    .filter(({ stalledMs }) => processorRemedyOf([node], stalledMs) === null);
+  return reads.map(({ file, stalledMs }) => ({
     kind: "disk",
     level: "warning",
     problem: `The disk of ${id} has not finished a read of the ${describeFile(file)} for ` +
@@ -68,11 +77,15 @@ function damagedReadFindings({ id, host }: NodeStatusJson): readonly Finding[] {
   }));
 }
 
-function stalledFollowerFindings({ host }: NodeStatusJson): readonly Finding[] {
-  return (host?.stalledFollowers ?? []).map(({ id, stalledMs }) => ({
+function stalledFollowerFindings(
+  leader: NodeStatusJson,
+  nodes: readonly NodeStatusJson[],
+): readonly Finding[] {
+  return (leader.host?.stalledFollowers ?? []).map(({ id, stalledMs }) => ({
     kind: "member",
     level: "warning",
     problem: `${id} has stopped advancing: it has stored no entry for ${describeAge(stalledMs)}.`,
-    remedy: "Check its disk, and its link to the leader.",
+    remedy: processorRemedyOf([leader, ...nodes.filter((node) => node.id === id)], stalledMs) ??
+      "Check its disk, and its link to the leader.",
   }));
 }

@@ -4,8 +4,8 @@ import type { StepDownReason } from "../raft/state.ts";
 
 const STEP_DOWN_EXPLANATIONS: Readonly<Record<string, string>> = {
   no_quorum: "no majority has responded to it within an election timeout",
-  slow_disk: "its disk is much slower than those of its followers",
-  stalled_disk: "its disk has stalled",
+  slow_disk: "its disk, or its processor, is much slower than those of its followers",
+  stalled_disk: "its disk has stalled, or its processor is too busy to finish a write",
   corrupt_log: "an entry of its log is damaged",
   transfer: "it has handed its leadership over",
   later_term: "another member has begun a later term",

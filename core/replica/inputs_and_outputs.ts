@@ -5,7 +5,7 @@ import type { ComparisonRound, ContentHash } from "../raft/comparison_message.ts
 import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import type { BatchId, LogIndex, LogPosition, NodeId, Term } from "../raft/ids.ts";
 import type { StoredEntry } from "../raft/entry.ts";
-import type { EntryReader, StalledReads } from "../raft/log/entry_reads.ts";
+import type { DiskStalls, EntryReader } from "../raft/log/entry_reads.ts";
 import type { MembershipChange, MembershipRefusal } from "../raft/membership/membership.ts";
 import type {
   Envelope,
@@ -112,10 +112,10 @@ export type Input =
     readonly entries: readonly StoredEntry[];
   }
   /**
-   * A `read_entries` or `read_chunk` task has been pending past the host's deadline, or has ended after
-   * that. A host need not report this.
+   * A `read_entries` or `read_chunk` task, or other work for which new entries wait, has been pending past
+   * the host's deadline, or has ended after that. A host need not report this.
    */
-  | { readonly kind: "reads_stalled"; readonly stalled: StalledReads }
+  | { readonly kind: "disk_stalled"; readonly stalled: DiskStalls }
   /**
    * Storage has written this many bytes of a `save_snapshot` task so far, so that the log may grow
    * further. A host need not report that.

@@ -88,9 +88,9 @@ export class RaftView {
     return this.#node.durableIndex;
   }
 
-  /** Whether the next entry to apply waits for a read of the disk that has stalled. */
-  get isApplyStalled(): boolean {
-    return this.#node.isApplyStalled;
+  /** Whether new entries, or the next one to apply, wait for disk work that has stalled. */
+  get isHeldUpByDisk(): boolean {
+    return this.#node.isHeldUpByDisk;
   }
 
   /** The corrupt entries and missing state that this node still has to repair. */

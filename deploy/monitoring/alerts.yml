@@ -39,7 +39,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} sees many elections: check disks and network"
+          summary: "{{ $labels.instance }} sees many elections: check disks, processors and network"
       - alert: RaftKVRequestsFailing
         expr: |
           sum by (job, instance) (rate(raftkv_server_requests_total{code=~"5..",route!~"/health|/readyz"}[5m]))
@@ -49,18 +49,33 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} fails more than 1% of its requests"
+      - alert: RaftKVBusyProcessor
+        expr: |
+          histogram_quantile(0.99, rate(raftkv_process_event_loop_delay_seconds_bucket[5m])) > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The event loop of {{ $labels.instance }} is over 100 ms late: give it more CPU time"
+      # The time of a sync includes up to two delays of the event loop, and that of a stall up to 16.
       - alert: RaftKVSlowDisk
         expr: |
           histogram_quantile(0.99, rate(raftkv_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.25
+          unless histogram_quantile(0.99, rate(raftkv_disk_wal_fsync_duration_seconds_bucket[5m]))
+          <= 0.25 + 2 * (histogram_quantile(0.99, rate(raftkv_process_event_loop_delay_seconds_bucket[5m])) > 0.1)
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} takes more than 250 ms for 1% of its syncs"
       - alert: RaftKVDiskStalled
-        expr: raftkv_disk_sync_pending_seconds > 10 or raftkv_disk_read_pending_seconds > 10
+        expr: |
+          (raftkv_disk_sync_pending_seconds > 10 unless raftkv_disk_sync_pending_seconds
+            <= 16 * histogram_quantile(0.5, rate(raftkv_process_event_loop_delay_seconds_bucket[2m])))
+          or (raftkv_disk_read_pending_seconds > 10 unless raftkv_disk_read_pending_seconds
+            <= ignoring (file) group_left ()
+            16 * histogram_quantile(0.5, rate(raftkv_process_event_loop_delay_seconds_bucket[2m])))
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} does not finish a sync or a read"
+          summary: "The disk of {{ $labels.instance }} does not finish an operation: raftkv health names it"
       - alert: RaftKVDiskDamaged
         expr: increase(raftkv_disk_damaged_reads_total[1h]) > 0
         labels: { severity: warning }
@@ -70,7 +85,7 @@ groups:
         expr: raftkv_network_peer_stalled_seconds > 30
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.peer }} has stopped storing the entries of its leader"
+          summary: "{{ $labels.peer }} has stopped storing the entries of its leader: raftkv health says why"
       - alert: RaftKVNoCommits
         expr: raftkv_server_commit_pending_seconds > 10
         labels: { severity: critical }

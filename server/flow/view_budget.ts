@@ -15,7 +15,7 @@
 import { errorMessageOf } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import type { Block, KvStateMachine, RegisteredView } from "@raftkv/core/kv";
-import type { Host } from "../host/host.ts";
+import type { Clock, Disk } from "../host/host.ts";
 import { type FileReads, STALL_THRESHOLD_MS } from "./disk_reads.ts";
 import { ScratchFile } from "./scratch_file.ts";
 
@@ -41,7 +41,7 @@ interface ScratchDirectory {
 }
 
 interface ViewBudgetOptions extends StoreMemoryLimits {
-  readonly host: Pick<Host, "clock" | "disk">;
+  readonly host: { readonly clock: Clock; readonly disk: Pick<Disk, "openUnnamed"> };
   readonly machine: KvStateMachine;
   /** Null if the node has no scratch file. */
   readonly directory: ScratchDirectory | null;

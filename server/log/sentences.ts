@@ -196,13 +196,13 @@ export function describeAwaitedFounders(
 }
 
 function describeStalledWait(
-  { event, what, file = "log", peer, waitedMs }: Extract<
+  { event, what, operation = "a sync", file = "log", peer, waitedMs }: Extract<
     NodeReport,
     { event: "stalled" | "stall_ended" }
   >,
 ): string {
   const awaited = {
-    sync: "its disk to finish a sync",
+    sync: `its disk to finish ${operation}`,
     read: `its disk to finish a read of the ${describeFile(file)}`,
     commit: "a majority to commit an entry",
     follower: `${peer} to store an entry`,

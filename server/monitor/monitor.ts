@@ -2,6 +2,8 @@
 
 import { ClientMonitor, type ClientMonitorOptions } from "./client_monitor.ts";
 import { DiskGauge } from "./disk_gauge.ts";
+import { EventLoopMonitor } from "./event_loop.ts";
+import { DiskOperations } from "../flow/disk_operations.ts";
 import { createDiskReads, type DiskReads } from "../flow/disk_reads.ts";
 import type { NodeEvent } from "./node_events.ts";
 import { ProblemStartTimes } from "./problem_start_times.ts";
@@ -12,7 +14,8 @@ import { Sampler } from "./sampler.ts";
 import { StallDetector } from "./stalls.ts";
 import type { Clock, Host, MemoryLimits } from "../host/host.ts";
 
-interface MonitorOptions extends Partial<Pick<Monitor, "memoryLimits" | "onRequest">> {
+interface MonitorOptions
+  extends Partial<Pick<Monitor, "memoryLimits" | "onRequest" | "diskOperations">> {
   /** Receives the beginning and the end of each stall, and failed reads. */
   readonly onEvent?: (event: NodeEvent) => void;
   /** Returns the name of a client's token if it is valid. Without it, no token counts as valid. */
@@ -25,6 +28,8 @@ export class Monitor implements RequestLogHook {
   readonly apply = new Histogram();
   readonly clients: ClientMonitor;
   readonly disk: DiskGauge;
+  readonly diskOperations: DiskOperations;
+  readonly eventLoop: EventLoopMonitor;
   /** The limits of the process. */
   readonly memoryLimits: MemoryLimits;
   readonly onsets: ProblemStartTimes;
@@ -50,6 +55,8 @@ export class Monitor implements RequestLogHook {
     const { tokenNameOf = () => undefined } = options;
     this.clients = new ClientMonitor({ clock: host.clock, tokenNameOf });
     this.disk = new DiskGauge(host);
+    this.diskOperations = options.diskOperations ?? new DiskOperations(host.clock);
+    this.eventLoop = new EventLoopMonitor(host.clock, this.diskOperations);
     this.onsets = new ProblemStartTimes(host.clock);
     const onEvent = (event: NodeEvent) => options.onEvent?.(event);
     this.reads = createDiskReads(host.clock, (read) => onEvent({ kind: "read_failed", ...read }));

@@ -88,6 +88,8 @@ export type NodeEvent =
   | {
     readonly kind: "stalled" | "stall_ended";
     readonly what: "sync" | "read" | "commit" | "follower";
+    /** With `sync`, the operation if it is none of the log, such as `a sync of snapshot.saving`. */
+    readonly operation?: string;
     readonly file?: ReadFile;
     readonly peer?: NodeId;
     readonly waitedMs: number;

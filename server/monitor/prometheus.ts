@@ -49,7 +49,7 @@ export class Histogram {
 
 /**
  * Formats a metric in the Prometheus text format. The suffix of its name decides its type: `_total`
- * is a counter, `_duration_seconds` a histogram, and anything else a gauge.
+ * is a counter, `_duration_seconds` or `_delay_seconds` a histogram, and anything else a gauge.
  */
 export function formatMetric(
   name: string,
@@ -58,7 +58,7 @@ export function formatMetric(
 ): string {
   const type = name.endsWith("_total")
     ? "counter"
-    : name.endsWith("_duration_seconds")
+    : name.endsWith("_duration_seconds") || name.endsWith("_delay_seconds")
     ? "histogram"
     : "gauge";
   const all: readonly Series[] = Array.isArray(values)

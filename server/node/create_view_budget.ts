@@ -15,13 +15,20 @@ export function createViewBudget(
   const throttle = new LogThrottle();
   const dataNeeds = () =>
     dataDirectoryNeedsOf(config, { stateBytes: machine.sizeBytes, isFull: replica.isShortOfRoom });
+  const { diskOperations } = monitor;
+  const openUnnamed = (directory: string, readerCount: number) =>
+    diskOperations.watchUnnamed(() => host.disk.openUnnamed(directory, readerCount));
   const budget = new ViewBudget({
     ...limits,
-    host,
+    host: { clock: host.clock, disk: { openUnnamed } },
     machine,
     directory: path === null ? null : {
       path,
-      spareBytes: () => spareBytesBesideData(path, { disk: host.disk, data: dataNeeds() }),
+      spareBytes: () =>
+        diskOperations.track(
+          "a measurement of the free space",
+          () => spareBytesBesideData(path, { disk: host.disk, data: dataNeeds() }),
+        ),
       isFull: () => replica.isShortOfRoom,
       reads: monitor.reads.scratch,
       isStalled: () => monitor.stalls.reads.scratch.isStalled,

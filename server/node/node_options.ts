@@ -6,6 +6,7 @@ import type { Configuration, Member, NodeId, StoredEntry } from "@raftkv/core/ra
 import type { Replica, StateMachine } from "@raftkv/core/replica";
 import type { NodeBackups } from "../backups/node_backups.ts";
 import type { Origins } from "../config/origins.ts";
+import type { DiskOperations } from "../flow/disk_operations.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type { GrpcHandler } from "../listener/grpc.ts";
 import type { HttpRequest } from "../listener/message.ts";
@@ -72,6 +73,8 @@ export interface NodeOptions<Result, Api extends NodeApi<Result> = NodeApi<Resul
   /** The node's port; null if only its own program can reach it. */
   readonly listener: NodeListener | null;
   readonly store: Storage;
+  /** Tracks what the store does on the disk. */
+  readonly diskOperations: DiskOperations;
   /** The recovered entries after the snapshot that are corrupt, or that `isNeededAtStart` selects. */
   readonly startEntries: readonly StoredEntry[];
   /** The memory for the newest log entries, in bytes. */

@@ -106,8 +106,8 @@ export class NodeService<Result, Served extends ServingNode = ServingNode> imple
   }
 
   get servingLeaderId(): NodeId | null {
-    const { role, leaderId, isApplyStalled } = this.#options.replica;
-    if (isApplyStalled) return null;
+    const { role, leaderId, isHeldUpByDisk } = this.#options.replica;
+    if (isHeldUpByDisk) return null;
     return role !== "leader" && this.monitor.stalls.sync.isStalled ? null : leaderId;
   }
 

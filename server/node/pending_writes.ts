@@ -1,4 +1,5 @@
 // Tracks the disk writes that a replica is waiting for, so that the monitor can detect a hung disk.
+// Each consists of several operations, which server/flow/disk_operations.ts lists.
 
 /** A batch of the log, a received chunk of a snapshot, or the installation of a snapshot. */
 type DiskWriteKind = "batch" | "chunk" | "install";

@@ -1,6 +1,6 @@
 // Carries out the tasks of a replica that read its log or a stored snapshot. Reads and writes have
 // separate queues. Each kind of file is read one task at a time, so that these tasks block at most two
-// threads. core/raft/log/stalled_reads.ts says how the replica goes on meanwhile.
+// threads. core/raft/log/stalled_disk.ts says how the replica goes on meanwhile.
 
 import { errorMessageOf, LIMITS, type Storage } from "@raftkv/core";
 import { isCorrupt, type LogIndex, type NodeId } from "@raftkv/core/raft";

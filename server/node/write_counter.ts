@@ -6,7 +6,7 @@ import type { StoreServiceOptions } from "./store_service.ts";
 /**
  * Returns the part that adds the store's writes to `monitor.writes`, once the node has caught up
  * after its start. Until then it applies old writes: those of its own log, or of the leader's if it
- * is a new member. The part also takes the periodic samples.
+ * is a new member.
  */
 export function createWriteCounter({ machine, replica, monitor }: StoreServiceOptions): NodePart {
   // After a crash, `hasState` may turn true before the end of the log that the node has recovered.
@@ -25,6 +25,5 @@ export function createWriteCounter({ machine, replica, monitor }: StoreServiceOp
       hasCaughtUp = replica.hasState && appliedIndex >= replayEnd;
       oldWrites = machine.writeCount;
     },
-    review: (nowMs) => monitor.sampler.onTime(nowMs),
   };
 }

@@ -6,12 +6,13 @@ import { plainClientOf } from "./clients/plain_client.ts";
 import { USER_ADDRESSES } from "./clients/virtual_user.ts";
 import { resultOrFailure } from "./operator/operator.ts";
 import { BUCKET_FAULT_NAME, type OptionalRunFeature } from "./plan.ts";
-import type { Machine } from "./site/machine.ts";
+import { DATA_DIRECTORY, type Machine } from "./site/machine.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
 import { BUCKET_FAULT_KINDS } from "./world/bucket.ts";
 import type { Prng } from "./world/prng.ts";
 import { CAPACITY_BYTES, HUNG_READS, type OperationKind } from "./world/drive.ts";
 import { DRIFT_MAX } from "./world/hardware_clock.ts";
+import { HUNG_CHANGES, HungChange } from "./world/hung_change.ts";
 import type { PartitionPredicate } from "./world/network.ts";
 import { Process } from "./world/process.ts";
 import { drawScratchFault } from "./world/scratch_faults.ts";
@@ -230,6 +231,20 @@ export const FAULTS: readonly Fault[] = [
       // A node gives up on a read only after five seconds.
       await site.endAfter(site.world.sleep(2 * durationMs), () => {
         for (const drive of drives) [drive.hungReads, drive.readMs] = [null, 0];
+      });
+    },
+  },
+  {
+    name: "hung-change",
+    what: "one operation on a data directory hangs, on one machine or on each",
+    share: 0.3,
+    async cause(site, target) {
+      const drives = pickTargetOrAllMachines(site, target).map(({ drive }) => drive);
+      const kind = target.prng.pick(HUNG_CHANGES)!;
+      for (const drive of drives) drive.hungChange = new HungChange(kind, DATA_DIRECTORY);
+      // A node acts only after five seconds.
+      await site.endAfter(site.world.sleep(2 * target.durationMs), () => {
+        for (const drive of drives) drive.hungChange = null;
       });
     },
   },

@@ -155,6 +155,7 @@ export const KV_NODE_COVERAGE_MARKS = [
   "a read passes slow readers",
   "a view reads from the scratch file",
   "a node ends a slow read",
+  "a node with one hung operation is named",
   "a member catches up over a slow link",
   "a rollback ends",
   "a rollback meets a lock that was taken after its plan",

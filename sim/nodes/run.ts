@@ -33,6 +33,7 @@ import { type Disaster, DISASTERS } from "./operator/disasters.ts";
 import { ASSUMPTION_BREAKING_MISTAKES } from "./operator/breaches.ts";
 import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
 import { MEMORY_BIT_FLIP_PROCEDURE } from "./operator/flipped_bit.ts";
+import { HUNG_OPERATION_PROCEDURE } from "./operator/hung_operation.ts";
 import { REPLACE_LEARNER_PROCEDURE } from "./operator/learner.ts";
 import { deleteFillerKeys, MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
@@ -65,6 +66,7 @@ const AFTER_FAULTS_PROCEDURES = [
   CORRUPT_SNAPSHOT_PROCEDURE,
   SLOW_READERS_PROCEDURE,
   SPILLED_READS_PROCEDURE,
+  HUNG_OPERATION_PROCEDURE,
   REPLACE_LEARNER_PROCEDURE,
   SMALLER_HOSTS_PROCEDURE,
 ];

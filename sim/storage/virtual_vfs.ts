@@ -8,8 +8,15 @@ import type { MemoryVfs } from "@raftkv/storage/memory";
 /**
  * Simulates the latency of a disk operation: resolves when an operation of this kind may take
  * effect. Never resolves if the node crashes first. `file` is the name of a file whose bytes are read.
+ * `change` names any other operation by a verb and a path, such as `sync /data/wal.new`.
  */
-export type DiskWait = (kind: "read" | "change" | "sync", file?: string) => Promise<void>;
+export type DiskWait = (
+  kind: "read" | "change" | "sync",
+  file?: string,
+  change?: string,
+) => Promise<void>;
+
+type ChangeWait = (verb: string, name: string) => Promise<void>;
 
 /** Gets the bytes that were read from a log segment, and may change them or throw. */
 export type LogReadHook = (bytes: Uint8Array) => void;
@@ -40,17 +47,20 @@ function directoryWithLatency(
   wait: DiskWait,
   onLogRead: LogReadHook,
 ): Directory {
+  const waitToChange: ChangeWait = (verb, name) =>
+    wait(verb === "sync" ? "sync" : "change", undefined, `${verb} ${directory.path}/${name}`);
+  const waits = { wait, waitToChange };
   return {
     path: directory.path,
     list: () => directory.list(),
     tryLock: (name) => directory.tryLock(name),
     fileId: (name) => directory.fileId!(name),
     async create(name) {
-      await wait("change");
-      return fileWithLatency(await directory.create(name), name, wait);
+      await waitToChange("create", name);
+      return fileWithLatency(await directory.create(name), name, waits);
     },
     async open(name, mode) {
-      const file = fileWithLatency(await directory.open(name, mode), name, wait);
+      const file = fileWithLatency(await directory.open(name, mode), name, waits);
       if (!name.startsWith("wal-")) return file;
       return {
         ...file,
@@ -62,21 +72,25 @@ function directoryWithLatency(
       };
     },
     async rename(from, to) {
-      await wait("change");
+      await waitToChange("rename", from);
       return await directory.rename(from, to);
     },
     async remove(name) {
-      await wait("change");
+      await waitToChange("remove", name);
       return await directory.remove(name);
     },
     async sync() {
-      await wait("sync");
+      await waitToChange("sync", ".");
       return await directory.sync();
     },
   };
 }
 
-function fileWithLatency(file: File, name: string, wait: DiskWait): File {
+function fileWithLatency(
+  file: File,
+  name: string,
+  { wait, waitToChange }: { wait: DiskWait; waitToChange: ChangeWait },
+): File {
   const reads = new Mutex();
   return {
     sizeBytes: () => file.sizeBytes(),
@@ -88,11 +102,11 @@ function fileWithLatency(file: File, name: string, wait: DiskWait): File {
         return await file.readAt(offsetBytes, target);
       }),
     async truncate(sizeBytes) {
-      await wait("change");
+      await waitToChange("truncate", name);
       return await file.truncate(sizeBytes);
     },
     async syncData() {
-      await wait("sync");
+      await waitToChange("sync", name);
       return await file.syncData();
     },
   };

@@ -80,7 +80,7 @@ class DenoDirectory implements Directory {
     });
   }
 
-  async remove(name: string, options?: { readonly isGradual: boolean }): Promise<void> {
+  async remove(name: string, options?: Parameters<Directory["remove"]>[1]): Promise<void> {
     // Keep the file open to free it gradually. Windows cannot remove an open file, so there it is
     // freed at once, as is a file that cannot be opened.
     using file = options?.isGradual === true && Deno.build.os !== "windows"
@@ -92,7 +92,7 @@ class DenoDirectory implements Directory {
     if (nlink !== 0 || size <= TRUNCATE_STEP_BYTES) return;
     // Make the removal durable first, so that a crash cannot leave a truncated file under the name.
     await this.sync();
-    await freeUnlinkedFileGradually(file, size);
+    await freeUnlinkedFileGradually(file, { sizeBytes: size, onStep: options?.onStep });
   }
 
   async sync(): Promise<void> {
@@ -145,7 +145,10 @@ export function unlockAndClose(file: Pick<Deno.FsFile, "unlockSync" | "close">):
  * Frees an unlinked file by truncating it in steps. Otherwise the file system would free all its
  * blocks in one transaction, for which every other sync would have to wait.
  */
-async function freeUnlinkedFileGradually(file: Deno.FsFile, sizeBytes: number): Promise<void> {
+async function freeUnlinkedFileGradually(
+  file: Deno.FsFile,
+  { sizeBytes, onStep }: { sizeBytes: number; onStep: (() => void) | undefined },
+): Promise<void> {
   try {
     for (
       let leftBytes = sizeBytes - TRUNCATE_STEP_BYTES;
@@ -154,6 +157,7 @@ async function freeUnlinkedFileGradually(file: Deno.FsFile, sizeBytes: number): 
     ) {
       await file.truncate(leftBytes);
       await file.syncData();
+      onStep?.();
     }
   } catch (error) {
     // On copy-on-write file systems a truncation needs space. Closing the file frees the rest.

@@ -40,9 +40,12 @@ export interface Directory {
    *
    * @param options With `isGradual`, a large file is freed in small steps, so that syncs of other
    *   files are not delayed for long. A reader that still has the file open then finds it
-   *   truncated.
+   *   truncated. `onStep` is called after each step.
    */
-  remove(name: string, options?: { readonly isGradual: boolean }): Promise<void>;
+  remove(
+    name: string,
+    options?: { readonly isGradual: boolean; readonly onStep?: () => void },
+  ): Promise<void>;
   /** Makes all earlier creations, renames and removals durable. */
   sync(): Promise<void>;
   /** Locks the file `name` exclusively; returns null if somebody else holds the lock. */

@@ -22,14 +22,15 @@ async function withFile({ path }: TemporaryDirectory, name: string): Promise<Dir
 }
 
 Deno.test(
-  "gradual removal unlinks a file and then truncates it",
+  "gradual removal unlinks a file, then truncates it, and reports each step",
   unlessWindows("unlink"),
   async () => {
     using files = new TemporaryDirectory();
     const directory = await withFile(files, "large");
     using reader = await Deno.open(`${files.path}/large`);
-    await directory.remove("large", { isGradual: true });
-    assertEquals(await directory.list(), []);
+    let steps = 0;
+    await directory.remove("large", { isGradual: true, onStep: () => steps++ });
+    assertEquals([await directory.list(), steps], [[], 2]);
     assertLess((await reader.stat()).size, SIZE_BYTES / 2);
   },
 );

@@ -383,10 +383,14 @@ export const CLUSTER_SHAPES = {
     disk: "Disk?",
     /** The memory use and limits of the node's process. */
     process: "ProcessMemory",
-    /** The typical duration of a log sync in the last five minutes; absent if there were too few. */
+    /** The typical duration of a log sync in the last five minutes, less what the event loop explains; absent if there were too few. */
     syncMs: "number?",
-    /** How long the node has been waiting for a disk sync; absent below five seconds. */
+    /** The typical delay of the event loop in the last five minutes, or ten seconds if that is longer; absent just after a start. */
+    eventLoopDelayMs: "number?",
+    /** How long the node has been waiting for a sync or another change on its disk; absent below five seconds. */
     pendingSyncMs: "integer?",
+    /** The operation of `pendingSyncMs`, such as `a sync of snapshot.saving`; absent for a sync of the log. */
+    pendingOperation: "string?",
     /** The files of which a read has been pending for five seconds; absent if none. */
     stalledReads: "StalledRead[]?",
     /** The files in which a read has found damage within the last day; absent if none. */
@@ -492,7 +496,7 @@ export const CLUSTER_SHAPES = {
     requestsPerSecond: "number",
     /** The mean duration of the requests in `requestsPerSecond`; null if there were none. */
     requestMs: "number | null",
-    /** The mean time to write and sync one batch of the log; null if there was no batch. */
+    /** The mean time to write and sync one batch of the log, less what the event loop explains; null if there was no batch. */
     fsyncMs: "number | null",
   },
   ClientLoad: {

@@ -24,10 +24,14 @@ export interface EntryRead {
   entries: readonly Entry[];
 }
 
-/** Whether a read of the log, or of a stored snapshot, has been pending past the host's deadline. */
-export interface StalledReads {
+/** The disk work that has been pending past the host's deadline. */
+export interface DiskStalls {
+  /** A read of the log. */
   readonly log: boolean;
+  /** A read of a stored snapshot. */
   readonly snapshot: boolean;
+  /** Work beside the log, such as a snapshot, for which new entries wait by now. */
+  readonly writes: boolean;
 }
 
 /** The readers of a node, and what their reads have found out. */
@@ -38,10 +42,10 @@ export interface EntryReads {
   corruptIndex: LogIndex;
   /** No snapshot is taken for that reason before this time, because the last one failed. */
   snapshotNotBeforeMs: number;
-  stalled: StalledReads;
+  stalled: DiskStalls;
   /** While a read of the log has stalled, followers get a snapshot for the entries up to this one. */
   skippedIndex: LogIndex;
-  /** The leader makes no further attempt to get around a stalled read before this time. */
+  /** The leader makes no further attempt to get around a stall before this time. */
   retryAtMs: number;
 }
 
@@ -51,7 +55,7 @@ export function createEntryReads(): EntryReads {
     byReader: new Map(),
     corruptIndex: INDEX_ZERO,
     snapshotNotBeforeMs: -Infinity,
-    stalled: { log: false, snapshot: false },
+    stalled: { log: false, snapshot: false, writes: false },
     skippedIndex: INDEX_ZERO,
     retryAtMs: -Infinity,
   };

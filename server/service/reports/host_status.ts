@@ -18,7 +18,7 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
   const { certificate, unusable, faults, isReachable, requiresTls } = node;
   const disk = monitor.disk.read(node.dataDirectory);
   const boundBytes = diskBytesMaxOf(service.stateBytes, node);
-  const syncMs = monitor.sampler.medianSyncMs;
+  const { medianSyncMs: syncMs, eventLoopDelayMs } = monitor.sampler;
   const { residentBytes, heapUsedBytes: heapBytes } = host.resources.usage();
   const { memoryBytes: residentBytesMax, heapBytes: heapBytesMax } = monitor.memoryLimits;
   const lacks = [
@@ -41,7 +41,8 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
     ...certificate === null ? {} : { certificate },
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },
     ...syncMs === null ? {} : { syncMs },
-    ...monitor.stalls.json,
+    ...eventLoopDelayMs === null ? {} : { eventLoopDelayMs },
+    ...monitor.stalls.jsonOf({ isShortOfRoom }),
     ...damagedReads.length > 0 && { damagedReads },
     ...unsavedState === undefined ? {} : { unsavedState },
     ...quota?.isRaised ? { fittingQuotaBytes: quota.fittingBytes } : {},

@@ -1,8 +1,8 @@
 // The metrics of a node. Where etcd has the same one, the name differs only in its first word.
 //
 // To add a metric, call `formatMetric` in the function of its subject, and run `deno task build
-// reference`. A name that ends in `_total` is a counter, one in `_duration_seconds` a histogram,
-// and any other a gauge. Keep a new count or histogram in `Monitor`.
+// reference`. A name that ends in `_total` is a counter, one in `_duration_seconds` or
+// `_delay_seconds` a histogram, and any other a gauge. Keep a new count or histogram in `Monitor`.
 
 import {
   clusterBackupStatus,
@@ -80,13 +80,13 @@ function consensusMetrics({ service, replica }: ReportSources): readonly string[
     formatMetric("raftkv_server_apply_duration_seconds", "Time to apply a batch.", monitor.apply),
     formatMetric(
       "raftkv_disk_wal_fsync_duration_seconds",
-      "Time to write and sync a batch.",
+      "Time to write and sync a batch, including the delay of the event loop.",
       monitor.fsync,
     ),
     formatMetric(
       "raftkv_disk_sync_pending_seconds",
-      "The time for which a sync has been pending.",
-      monitor.stalls.sync.ms / 1_000,
+      "The time for which a sync or another change of the data directory has been pending.",
+      monitor.stalls.pendingSyncMs / 1_000,
     ),
     formatMetric(
       "raftkv_disk_read_pending_seconds",
@@ -290,7 +290,10 @@ function nodeMetrics(
   ];
 }
 
-function processMetrics({ clock, resources }: Host, { memoryLimits }: Monitor): readonly string[] {
+function processMetrics(
+  { clock, resources }: Host,
+  { memoryLimits, eventLoop }: Monitor,
+): readonly string[] {
   const { residentBytes, heapUsedBytes } = resources.usage();
   return [
     formatMetric("process_resident_memory_bytes", "Resident memory.", residentBytes),
@@ -306,6 +309,11 @@ function processMetrics({ clock, resources }: Host, { memoryLimits }: Monitor): 
       memoryLimits.heapBytes,
     ),
     formatMetric("process_cpu_seconds_total", "CPU time.", resources.cpuMs() / 1e3),
+    formatMetric(
+      "raftkv_process_event_loop_delay_seconds",
+      "How late the node's timers ring, because its thread is busy or gets no CPU time.",
+      eventLoop.delays,
+    ),
     formatMetric(
       "process_start_time_seconds",
       "The start time of the process.",

@@ -183,6 +183,7 @@ export class Machine {
   get isHealthy(): boolean {
     return this.run?.process.isPaused === false && this.drive.extraMs === 0 && !this.drive.isFull &&
       this.drive.syncMs === this.#site.plan.syncMs && this.drive.fails === null &&
+      this.drive.hungChange === null &&
       this.#slowness === 1;
   }
 

@@ -7,6 +7,7 @@ import type { Disk, FileReader, FileWriter, UnnamedFile } from "@raftkv/server";
 import { type DiskWait, vfsWithLatency } from "@raftkv/sim";
 import type { Directory, File, Vfs } from "@raftkv/storage";
 import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
+import type { HungChange } from "./hung_change.ts";
 import type { Prng } from "./prng.ts";
 import type { Process } from "./process.ts";
 import type { ScratchFault } from "./scratch_faults.ts";
@@ -37,6 +38,8 @@ export class Drive {
   readMs = 0;
   /** The reads of files whose names begin with this hang. Null means that none does. */
   hungReads: HungReads | null = null;
+  /** A fault that lets one operation hang. */
+  hungChange: HungChange | null = null;
   /** Decides whether an operation fails with an I/O error. Null means that none fails. */
   fails: ((kind: OperationKind) => boolean) | null = null;
   /** Called with the bytes that were read from a log segment, which it may change. */
@@ -76,6 +79,7 @@ export class Drive {
   clearFaults(): void {
     this.extraMs = this.readMs = 0;
     this.hungReads =
+      this.hungChange =
       this.fails =
       this.scratchFault =
       this.onLogRead =
@@ -85,7 +89,11 @@ export class Drive {
 
   /** Returns the interface through which a process uses the disk, with delays and faults. */
   mount(process: Process): Disk {
-    const wait: DiskWait = async (kind, file) => {
+    const wait: DiskWait = async (kind, file, change) => {
+      const hung = this.hungChange;
+      if (change !== undefined && hung?.maybeStrike(change)) {
+        while (this.hungChange === hung) await process.wait(HANG_POLL_MS);
+      }
       while (kind === "sync" && this.syncMs === Infinity) await process.wait(HANG_POLL_MS);
       const usualMs = this.#prng.between(0.5, 1.5) *
         (kind === "sync" ? this.syncMs : CACHED_OPERATION_MS_MEAN);
@@ -257,7 +265,7 @@ class MountedDisk implements Disk {
         },
       })),
       async writeAt(offsetBytes, bytes) {
-        await wait("change");
+        await wait("change", undefined, `write ${folder.path}/scratch`);
         if (await scratchFault() === "unwritable") throw new Error(IO_ERROR_MESSAGE);
         file.writeAt(offsetBytes, bytes);
       },

@@ -189,7 +189,7 @@ Deno.test("a follower gets a snapshot while a read of the log has stalled, and t
   const harness = leaderWithLaggard();
   const { node } = harness;
   const [late] = harness.tasks.splice(0);
-  node.onReadsStalled({ log: true, snapshot: false });
+  node.onDiskStalled({ log: true, snapshot: false, writes: false });
   harness.drain();
   assert(node.snapshotDemandAt(7 as LogIndex).isNeeded);
   node.onSnapshotSaved(snapshot([7, 2]));
@@ -203,12 +203,25 @@ Deno.test("a follower gets a snapshot while a read of the log has stalled, and t
 Deno.test("a leader that cannot read the entries to apply hands over to a voter that has them", () => {
   const harness = new RaftHarness({ term: 1, log: SIX, logMemoryBytes }).becomeLeader().sync();
   harness.receive("n2", accepted(2, 7)).quiet();
-  harness.node.onReadsStalled({ log: true, snapshot: false });
-  assert(harness.node.isApplyStalled);
+  harness.node.onDiskStalled({ log: true, snapshot: false, writes: false });
+  assert(harness.node.isHeldUpByDisk);
   const { sent } = harness.wait(1);
   assertEquals(sent.filter(({ message }) => message.type === "timeout_now").map(({ to }) => to), [
     n2,
   ]);
+});
+
+// [X-7]
+Deno.test("a leader whose writes wait for stalled disk work hands over, and pauses before it tries again", () => {
+  const harness = new RaftHarness().becomeLeader().sync();
+  harness.receive("n2", accepted(harness.node.term, 1)).quiet();
+  harness.node.onDiskStalled({ log: false, snapshot: false, writes: true });
+  assert(harness.node.isHeldUpByDisk);
+  for (let count = 0; count < 10; count++) {
+    harness.wait(500).receive("n2", accepted(harness.node.term, 1));
+  }
+  const asked = harness.sent.filter(({ message }) => message.type === "timeout_now");
+  assertEquals([asked.map(({ to }) => to), harness.node.role], [[n2], "leader"]);
 });
 
 // [X-3]

@@ -29,7 +29,7 @@ Deno.test("a log line has time, level and node id, and omits the time when the s
     /^[\dT:.-]{23}Z DEBUG n1 applied requestId=a index=3 revision=2$/,
   );
   assertEquals(await linesOf([LOST], { keepsTime: true }), [
-    "WARN  n1 stepped down, and is in term 7: its disk is much slower than those of its followers",
+    "WARN  n1 stepped down, and is in term 7: its disk, or its processor, is much slower than those of its followers",
   ]);
 });
 

@@ -7,6 +7,8 @@ import { deployed, QUERIES, RULES } from "./deployed.ts";
 import { promtool } from "./promtool.ts";
 import { needs } from "../../support/needs.ts";
 
+const DELAYS = "raftkv_process_event_loop_delay_seconds_bucket";
+
 /** For each alert: a series, its values in a sound cluster, and values that raise the alert. */
 const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
   RaftKVNodeDown: ['up{job="raftkv"}', "1+0", "0+0"],
@@ -16,6 +18,7 @@ const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
   RaftKVPeerBehind: ['raftkv_network_peer_lag_entries{peer="n2"}', "100+0", "9000+0"],
   RaftKVFrequentElections: ["raftkv_server_leader_changes_seen_total", "9+0", "0+1"],
   RaftKVRequestsFailing: ['raftkv_server_requests_total{route="put",code="503"}', "0+1", "0+50"],
+  RaftKVBusyProcessor: [`${DELAYS}{instance="busy",le="0.064"}`, "0+100", "0+90"],
   RaftKVSlowDisk: ['raftkv_disk_wal_fsync_duration_seconds_bucket{le="0.128"}', "0+100", "0+90"],
   RaftKVDiskStalled: ["raftkv_disk_sync_pending_seconds", "1+0", "0+60"],
   RaftKVDiskDamaged: ['raftkv_disk_damaged_reads_total{file="log"}', "3+0", "0+1"],
@@ -57,7 +60,41 @@ const BACKGROUND = [
   ['raftkv_server_requests_total{route="/readyz",code="503"}', "0+1000"],
   ['raftkv_disk_wal_fsync_duration_seconds_bucket{le="0.512"}', "0+100"],
   ['raftkv_disk_wal_fsync_duration_seconds_bucket{le="+Inf"}', "0+100"],
+  [`${DELAYS}{instance="busy",le="0.512"}`, "0+100"],
+  [`${DELAYS}{instance="busy",le="+Inf"}`, "0+100"],
 ];
+
+Deno.test(
+  "[system] the disk of a busy host raises an alert only for a time that the event loop does not explain",
+  needs("promtool"),
+  async () => {
+    using directory = new TemporaryDirectory();
+    const histogram = (name: string, seconds: number) =>
+      [[seconds / 2, 0], [seconds, 100], ["+Inf", 100]]
+        .map(([le, count]) => ({ series: `${name}{le="${le}"}`, values: `0+${count}x20` }));
+    const tests = [
+      { syncSeconds: 2.048, pending: [11, 11], alerts: [] },
+      { syncSeconds: 4.096, pending: [60, 11], alerts: ["RaftKVSlowDisk", "RaftKVDiskStalled"] },
+      { syncSeconds: 2.048, pending: [11, 60], alerts: ["RaftKVDiskStalled"] },
+    ].map(({ syncSeconds, pending: [sync, read], alerts }) => ({
+      interval: "1m",
+      input_series: [
+        ...histogram(DELAYS, 1.024),
+        ...histogram("raftkv_disk_wal_fsync_duration_seconds_bucket", syncSeconds),
+        { series: "raftkv_disk_sync_pending_seconds", values: `${sync}+0x20` },
+        { series: 'raftkv_disk_read_pending_seconds{file="log"}', values: `${read}+0x20` },
+      ],
+      promql_expr_test: [{
+        expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: "20m",
+        exp_samples: ["RaftKVBusyProcessor", ...alerts]
+          .map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+      }],
+    }));
+    const suite = { rule_files: [directory.write("alerts.yml", deployed("alerts.yml"))], tests };
+    await promtool(["test", "rules", directory.write("test.yml", JSON.stringify(suite))]);
+  },
+);
 
 Deno.test(
   "[system] each alert fires on its fault, and none fires in a healthy cluster",

@@ -1,10 +1,11 @@
 import { assertEquals, assertLess } from "@std/assert";
 import type { LogIndex, NodeId } from "@raftkv/core/raft";
 import { describeReport, eventToReport } from "@raftkv/server/log";
-import { StallDetector } from "../../../server/monitor/stalls.ts";
+import { type PendingWork, StallDetector } from "../../../server/monitor/stalls.ts";
 
 const IDLE = {
   write: null,
+  operation: null,
   reads: { log: { oldest: null }, snapshot: { oldest: null }, scratch: { oldest: null } },
   members: [],
   followers: new Map(),
@@ -12,7 +13,11 @@ const IDLE = {
 };
 
 /** Returns the log of a follower whose pending write is reviewed at these times, in seconds. */
-function logOf(seconds: readonly number[], writeAt: (second: number) => number | null): string[] {
+function logOf(
+  seconds: readonly number[],
+  writeAt: (second: number) => number | null,
+  operationAt: (second: number) => PendingWork["operation"] = () => null,
+): string[] {
   const lines: string[] = [];
   const stalls = new StallDetector((event) =>
     lines.push(describeReport(eventToReport(event), { node: "n1" }))
@@ -24,7 +29,7 @@ function logOf(seconds: readonly number[], writeAt: (second: number) => number |
   } as const;
   for (const second of seconds) {
     stalls.review(
-      { ...IDLE, write: writeAt(second), status },
+      { ...IDLE, write: writeAt(second), operation: operationAt(second), status },
       1_000 * second,
     );
   }
@@ -38,6 +43,17 @@ Deno.test("a disk sync pending for five seconds is logged as a stall, and its co
     "has waited 5 s for its disk to finish a sync",
     "no longer waits for its disk to finish a sync, after 8 s",
   ]);
+});
+
+Deno.test("a stalled operation is logged by its name, unless the log's own stall covers it", () => {
+  const operation = { step: 1, name: "a sync of snapshot.saving" };
+  const operationAt = (second: number) => second <= 8 ? operation : null;
+  assertEquals(logOf(AN_HOUR, () => null, operationAt), [
+    "has waited 5 s for its disk to finish a sync of snapshot.saving",
+    "no longer waits for its disk to finish a sync of snapshot.saving, after 8 s",
+  ]);
+  const writeAt = (second: number) => second <= 8 ? 1 : null;
+  assertEquals(logOf(AN_HOUR, writeAt, operationAt), logOf(AN_HOUR, writeAt));
 });
 
 Deno.test("continuous short syncs and a paused process are not logged as disk stalls", () => {

@@ -69,6 +69,32 @@ Deno.test("health is degraded when a follower stops storing entries, and bad whe
   assertEquals([level, headline], ["bad", "Stalled: n1 leads, but no write commits."]);
 });
 
+Deno.test("a busy processor is named in place of a disk or a link, unless the wait is too long for it", () => {
+  const adviceAfter = (stalledMs: number) => {
+    const leader = { ...SOUND_HOST, stalledFollowers: [{ id: "n3", stalledMs }] };
+    const busy = {
+      ...SOUND_HOST,
+      eventLoopDelayMs: 800,
+      pendingSyncMs: stalledMs,
+      stalledReads: [{ file: "log", stalledMs }],
+    };
+    const { findings } = healthOf(polled([{ host: leader }, {}, { host: busy }]));
+    return findings.map(({ kind, remedy }) => kind === "member" ? remedy : kind);
+  };
+  assertEquals(adviceAfter(6_000), [
+    "processor",
+    "A busy processor explains that: give n3 more CPU time.",
+  ]);
+  assertEquals(adviceAfter(20_000), [
+    "processor",
+    "sync",
+    "disk",
+    "Check its disk, and its link to the leader.",
+  ]);
+  const deaf = { leaderId: null, host: { ...SOUND_HOST, eventLoopDelayMs: 800 } };
+  assertMatch(healthOf(polled([{}, {}, deaf])).findings.at(-1)!.remedy, /^A busy processor.* n3 /);
+});
+
 Deno.test("a node without a quorum only advises starting the unreachable nodes or repairing the network", () => {
   const { findings } = healthOf(polled([{ role: "candidate", leaderId: null }, null, null]));
   assertEquals(findings.map(({ nodeId, remedy }) => [nodeId, remedy]), [

@@ -90,7 +90,7 @@ export const LOG_MEMORY: readonly Mutant[] = [
     row: "own 663",
     bug: "a leader that waits for a stalled read does not hand over",
     file: "core/raft/leader.ts",
-    anchor: "  avoidStalledReads(state, leader);\n",
+    anchor: "  avoidStalledDisk(state, leader);\n",
     replacement: "",
     killer: readBack("a leader that cannot read the entries to apply hands over"),
   },

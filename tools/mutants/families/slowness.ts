@@ -147,6 +147,42 @@ export const SLOWNESS: readonly Mutant[] = [
     killer: livenessSeeds(["I89"], { only: ["hung-disk"] }),
   },
   {
+    row: "own 697",
+    bug: "only the writes of the log are watched",
+    file: "server/node/start_node.ts",
+    anchor: "diskOperations.watchVfs(host.disk.vfs)",
+    replacement: "host.disk.vfs",
+    killer: {
+      harness: "test",
+      file: "sim/nodes/hung_operations_test.ts",
+      name: "a leader whose log has room is named for a hung snapshot",
+    },
+  },
+  {
+    row: "own 698",
+    bug: "a leader whose writes wait for a hung snapshot leads on",
+    file: "core/raft/log/stalled_disk.ts",
+    anchor: " || stalled.writes)",
+    replacement: ")",
+    killer: {
+      harness: "test",
+      file: "sim/nodes/hung_operations_test.ts",
+      name: "a leader whose writes wait for the hung sync of its snapshot",
+    },
+  },
+  {
+    row: "own 699",
+    bug: "the delay of the event loop counts against the disk",
+    file: "server/monitor/sampler.ts",
+    anchor: "sumMs - eventLoop.explainedSyncMs",
+    replacement: "sumMs",
+    killer: {
+      harness: "test",
+      file: "sim/nodes/busy_processor_test.ts",
+      name: "the processor alone for a quick disk",
+    },
+  },
+  {
     row: "own 363",
     bug: "copies of a chunk pile up before a disk that hangs",
     file: "server/node/replica_loop.ts",

@@ -1,6 +1,6 @@
 // The state of a cluster in sentences.
 
-import { type Finding, findingsOf } from "@raftkv/core/api/findings";
+import { type Finding, findingsOf, processorRemedyOf } from "@raftkv/core/api/findings";
 import { countWithNoun, formatDuration } from "../format.ts";
 import { type Cluster, lacksQuorum, type Member, quorumOf } from "./cluster.ts";
 
@@ -49,7 +49,8 @@ export function healthOf(cluster: Cluster): Health {
       kind: "member",
       level: "warning",
       problem: `${nodeId} knows no leader.`,
-      remedy: "If this continues, check the network between the voters, and their disks.",
+      remedy:
+        "If this continues, check the network between the voters, and their disks and processors.",
       ...since && { since },
     };
     const headline = "No leader: writes wait for an election.";
@@ -91,13 +92,17 @@ export function healthOf(cluster: Cluster): Health {
  * null.
  */
 function replicationFindingOf(
-  { id, reachable, leaderId, lag }: Member,
+  member: Member,
   leader: Member | undefined,
 ): Finding | null {
+  const { id, reachable, leaderId, lag } = member;
+  const ofProcessor = processorRemedyOf(leader === undefined ? [member] : [leader, member]);
   const finding = { kind: "member", level: "warning" } as const;
   if (!reachable) return null;
   if (leader !== undefined && leaderId !== leader.id) {
-    const remedy = "Check the network between them.";
+    const remedy = ofProcessor === null
+      ? "Check the network between them."
+      : `${ofProcessor} If that does not help, check the network between them.`;
     return { ...finding, problem: `${id} does not hear the leader.`, remedy };
   }
   if (lag === null) return null;
@@ -105,7 +110,11 @@ function replicationFindingOf(
     ...finding,
     problem: `${id} is ${countWithNoun(lag.entries, "entry", "entries")} behind.`,
     remedy: lag.remainingMs === null
-      ? "It is not catching up. If this continues, check its disk and network."
+      ? [
+        "It is not catching up.",
+        ofProcessor ?? [],
+        "If this continues, check its disk and network.",
+      ].flat().join(" ")
       : `It will catch up in about ${formatDuration(Math.max(1_000, lag.remainingMs))}.`,
   };
 }

@@ -1,47 +1,49 @@
-// What a leader does while a read of its log or of a stored snapshot hangs. The host decides when a
-// read has stalled. That read stays pending, and its result is dropped if nobody needs it by then.
+// What a leader does while its disk hangs in other work than a batch: a read of its log or of a stored
+// snapshot, or work for which new entries wait. The host decides when that has stalled. A read stays
+// pending, and its result is dropped if nobody needs it by then.
 //
 // 1. A follower that lacks old entries gets a snapshot in their place.
-// 2. If the leader cannot apply its own entries, or a follower still waits, the leader hands over.
-// 3. Without a successor it waits for the read.
+// 2. If the leader cannot apply or add entries, or a follower still waits, the leader hands over.
+// 3. Without a successor it waits for the disk.
 
 import { INDEX_ZERO, indexMin } from "../ids.ts";
 import { beginTransfer } from "../leadership_transfer.ts";
 import type { Progress } from "../progress.ts";
 import { isRecentlyActive, type LeaderState, type NodeState } from "../state.ts";
 import { transferTargetOf } from "../timing/successor.ts";
-import { APPLYING_READER, readerKeyOf, type StalledReads } from "./entry_reads.ts";
+import { APPLYING_READER, type DiskStalls, readerKeyOf } from "./entry_reads.ts";
 
 /**
- * The election timeouts between two attempts to get around a stalled read. If the reads of all members
+ * The election timeouts between two attempts to get around a stall. If the disks of all members
  * hang, each attempt costs an election and a snapshot, and helps nobody.
  */
 const RETRY_DELAY_ELECTION_TIMEOUTS = 16;
 
-/** Notes which kinds of reads have stalled, each time that changes. */
-export function onReadsStalled(state: NodeState<unknown>, stalled: StalledReads): void {
+/** Notes which kinds of work have stalled, each time that changes. */
+export function onDiskStalled(state: NodeState<unknown>, stalled: DiskStalls): void {
   const hasLogChanged = stalled.log !== state.entryReads.stalled.log;
   state.entryReads.stalled = stalled;
   if (hasLogChanged) skipUnreadableEntries(state);
 }
 
-/** Whether the next entry to apply waits for a read that has stalled. */
-export function isApplyStalled({ entryReads }: NodeState<unknown>): boolean {
+/** Whether new entries, or the next one to apply, wait for disk work that has stalled. */
+export function isHeldUpByDisk({ entryReads }: NodeState<unknown>): boolean {
+  if (entryReads.stalled.writes) return true;
   if (!entryReads.stalled.log) return false;
   const read = entryReads.byReader.get(readerKeyOf(APPLYING_READER));
   return read !== undefined && read.pendingIndex !== null;
 }
 
-/** Hands over if a stalled read holds up this leader or a follower, and prepares a later snapshot. */
-export function avoidStalledReads<Token>(
+/** Hands over if a stall holds up this leader or a follower, and prepares a later snapshot. */
+export function avoidStalledDisk<Token>(
   state: NodeState<Token>,
   leader: LeaderState<Token>,
 ): void {
   const { entryReads, nowMs, timing } = state;
   const { stalled, retryAtMs } = entryReads;
-  if (!(stalled.log || stalled.snapshot) || nowMs < retryAtMs) return;
+  if (!(stalled.log || stalled.snapshot || stalled.writes) || nowMs < retryAtMs) return;
   const isHeldUp = (progress: Progress) => awaitsStalledRead(state, progress);
-  if (!isApplyStalled(state) && !leader.progress.values().some(isHeldUp)) return;
+  if (!isHeldUpByDisk(state) && !leader.progress.values().some(isHeldUp)) return;
   entryReads.retryAtMs = nowMs + RETRY_DELAY_ELECTION_TIMEOUTS * timing.electionTimeoutMsMin;
   const target = transferTargetOf(state, leader, null);
   // Writes wait during a transfer, so it must not depend on a read itself.
