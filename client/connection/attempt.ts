@@ -198,7 +198,8 @@ export function outcomeIgnoringResendsOf(failure: AttemptFailure): Outcome {
     case "lost":
       return "unknown";
     case "responded":
-      return failure.outcome;
+      // The node cannot rule out an earlier attempt with the same key, but the client knows of those.
+      return failure.code === "session_expired" ? "not_applied" : failure.outcome;
     case "unrecognized":
       return NOT_FORWARDED_STATUSES.has(failure.status) ? "not_applied" : "unknown";
   }

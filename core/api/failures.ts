@@ -64,6 +64,7 @@ export type FailureCode =
   | "session_expired"
   | "idempotency_key_reused"
   | "response_dropped"
+  | "earlier_write_missing"
   | "lease_exists"
   | "lease_full"
   | "not_an_integer"
@@ -156,10 +157,13 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   member_not_found: nonRetryableRow(404, "There is no such member."),
   route_not_found: nonRetryableRow(404, "There is no route at this path."),
   method_not_allowed: nonRetryableRow(405, "The path does not support this method."),
-  session_expired: nonRetryableRow(
-    409,
-    "The session is unknown or has expired, or the sequence number is older than the responses kept for it.",
-  ),
+  session_expired: {
+    status: 409,
+    retryable: false,
+    outcome: "unknown",
+    meaning:
+      "The session is unknown or has expired, or the sequence number is older than the responses kept for it.",
+  },
   idempotency_key_reused: nonRetryableRow(
     422,
     "The Idempotency-Key was already used for a different request.",
@@ -171,6 +175,10 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
     meaning:
       "A write with this Idempotency-Key was executed, but the store no longer has its response.",
   },
+  earlier_write_missing: retryableRow(
+    409,
+    "An earlier write that the Idempotency-Key names has not reached this node in time.",
+  ),
   lease_exists: nonRetryableRow(409, "A lease with this id already exists."),
   lease_full: nonRetryableRow(409, "The lease would exceed 4,096 keys or 524,288 bytes of keys."),
   not_an_integer: nonRetryableRow(409, "The value to increment is not a 64-bit integer in JSON."),

@@ -56,6 +56,8 @@ export type Input =
     readonly deadlineMs: number;
     /** Whether the reply should contain timings. */
     readonly isTraced?: boolean;
+    /** The first of the pending commands that this one must not overtake. */
+    readonly followsId?: RequestId | undefined;
   }
   /** A client's read. It must see all writes that were acknowledged before. */
   | {

@@ -204,8 +204,8 @@ export class AtomicWrites {
             throw thrown;
           }
           const { code, message, outcome } = thrown;
-          isUnknown ||= once !== null && outcome === "unknown";
           const isSessionLost = code === "session_expired" || code === "idempotency_key_reused";
+          isUnknown ||= once !== null && outcome === "unknown" && !isSessionLost;
           if (isSessionLost && once !== null) this.#sessions.discard(once);
           if (isSessionLost) once = null;
           const mayRepeat = isSessionLost ? !isUnknown : TRANSIENT_FAILURE_CODES.has(code);

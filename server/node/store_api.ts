@@ -86,7 +86,7 @@ function createStoreApi(
   memory: StoreMemoryLimits,
 ): NodeApi<CommandResult> {
   const { config, machine, monitor, replica, nodeGauges: node, onEvent } = options;
-  const { service, writeQueue, renewals } = createStoreService(options);
+  const { service, sessionOrder, writeQueue, renewals } = createStoreService(options);
   const authTasks = new AuthStartupTasks(service, options);
   const tokens = new ExpiringTokens(service.guard);
   const quota = new ReportedQuota(service, options);
@@ -139,6 +139,7 @@ function createStoreApi(
       { drain: () => atomicWrites.drain() },
       { review: () => etcd.review(service.servingLeaderId), stop: () => etcd.stop() },
       { drain: drainWrites, stop: () => renewals.stopHolding() },
+      { onCycle: () => sessionOrder.advance(), stop: () => sessionOrder.stop() },
       { onCycle: () => writeQueue.advance(), stop: () => writeQueue.stop() },
       { onCycle: () => service.events.onCycle(), stop: () => service.events.stop() },
       // A socket closes after the pending requests have failed, so that its client gets those failures.

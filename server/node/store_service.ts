@@ -7,6 +7,7 @@ import { NodeService } from "./node_service.ts";
 import type { NodeServiceOptions } from "./replicated_machine.ts";
 import { Proposer } from "../service/requests/proposer.ts";
 import { type LeaseLifetime, LeaseRenewalBatcher } from "../service/requests/renewals.ts";
+import { SessionOrder } from "../service/requests/session_order.ts";
 import { RevisionFeed } from "../service/watches/revision_feed.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
@@ -22,6 +23,7 @@ export interface StoreServiceOptions extends NodeServiceOptions<CommandResult> {
 /** The service of a store, and those of its parts that the node drives itself. */
 interface StoreServiceParts {
   readonly service: NodeService<CommandResult, StoreService> & StoreService;
+  readonly sessionOrder: SessionOrder;
   readonly writeQueue: WriteQueue;
   readonly renewals: LeaseRenewalBatcher;
 }
@@ -49,7 +51,8 @@ export function createStoreService(options: StoreServiceOptions): StoreServicePa
   const events = new RevisionFeed(machine, host, {
     largeReads: new Semaphore(LARGE_WATCH_MESSAGE_BUILDS_MAX),
   });
-  events.onWatchWoken = promptCommitRequester(node, config.timing);
+  const askForCommits = promptCommitRequester(node, config.timing);
+  events.onWatchWoken = askForCommits;
   const reads = new ConsistentReads({
     reader: machine,
     events,
@@ -75,13 +78,23 @@ export function createStoreService(options: StoreServiceOptions): StoreServicePa
     queue,
     termOf: (lease) => leaseTermOf(lease, node, machine),
   });
-  const proposer = new Proposer({ host, machine, monitor, guard, queue, renewals, requests });
+  const order = new SessionOrder({ clock: host.clock, machine, askForCommits });
+  const proposer = new Proposer({
+    host,
+    machine,
+    monitor,
+    guard,
+    order,
+    queue,
+    renewals,
+    requests,
+  });
   const service = Object.assign(node, {
     events,
     proposeThen: proposer.propose.bind(proposer),
     majorityDateMs: () => majorityDateMs(replica, host.clock),
   });
-  return { service, writeQueue: queue, renewals };
+  return { service, sessionOrder: order, writeQueue: queue, renewals };
 }
 
 /**

@@ -6,11 +6,11 @@ import {
   isIdempotencyKey,
   type Refused,
   type RequestKey,
-  type SessionRef,
 } from "@raftkv/core/kv";
 import * as z from "zod";
 import type { ChunkedText } from "../json/chunked_text.ts";
 import type { ServiceResponse } from "../service/calls/service_call.ts";
+import type { OrderedSessionRef } from "../service/requests/session_order.ts";
 import { addZodIssue } from "./fields.ts";
 
 /**
@@ -25,8 +25,12 @@ export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().tran
     const quoted = /^"((?:[^"\\]|\\["\\])*)"$/.exec(given)?.[1];
     const name = quoted?.replace(/\\(.)/g, "$1") ?? given;
     if (quoted === undefined && SESSION_REF_PREFIX_PATTERN.test(name)) {
-      return parseSessionRef(name) ??
-        addZodIssue(context, "must have the form session/sequence", { code: "invalid_session" });
+      const form = name.includes(";")
+        ? `must end with ";after=" and some of the ${
+          LIMITS.sessionAnswersMax - 1
+        } sequence numbers before its own`
+        : "must have the form session/sequence";
+      return parseSessionRef(name) ?? addZodIssue(context, form, { code: "invalid_session" });
     }
     if (isIdempotencyKey(name)) return { idempotencyKey: name };
     const max = LIMITS.idempotencyKeyBytesMax;
@@ -35,7 +39,8 @@ export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().tran
 ).optional().meta({
   description: "Makes it safe to repeat the write: a repetition with the same key returns the " +
     "first response. `<session>/<sequence>`, or a name of 1 to 255 visible ASCII characters " +
-    "that does not begin with a slash, or with a number and a slash.",
+    "that does not begin with a slash, or with a number and a slash. With " +
+    "`<session>/<sequence>;after=<sequence>,…`, the write takes effect after those of its session.",
 });
 
 /**
@@ -56,10 +61,15 @@ export function serviceResponseOfWrite(
   return replayed === true ? { json, revision, replayed } : { json, revision };
 }
 
-function parseSessionRef(name: string): SessionRef | null {
-  const [, session, sequence] = /^([1-9]\d{0,15})\/([1-9]\d{0,15})$/.exec(name) ?? [];
+function parseSessionRef(name: string): OrderedSessionRef | null {
+  const [, session, sequence, list] =
+    /^([1-9]\d{0,15})\/([1-9]\d{0,15})(?:;after=([\d,]{1,1100}))?$/.exec(name) ?? [];
   const ref = { session: Number(session), sequence: Number(sequence) };
-  return Number.isSafeInteger(ref.session) && Number.isSafeInteger(ref.sequence) ? ref : null;
+  if (!Number.isSafeInteger(ref.session) || !Number.isSafeInteger(ref.sequence)) return null;
+  if (list === undefined) return ref;
+  const after = [...new Set(list.split(",").map(Number))].sort((a, b) => a - b);
+  const oldest = Math.max(1, ref.sequence - LIMITS.sessionAnswersMax + 1);
+  return after.every((each) => each >= oldest && each < ref.sequence) ? { ...ref, after } : null;
 }
 
 const NO_REQUEST_KEY_FIELD = {};

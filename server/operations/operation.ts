@@ -139,6 +139,7 @@ const FAILURES_BY_FIELD_NAME: Readonly<Record<string, readonly FailureCode[]>> =
     "session_expired",
     "idempotency_key_reused",
     "response_dropped",
+    "earlier_write_missing",
   ],
   maxStaleness: ["too_stale"],
   minRevision: ["revision_not_reached"],

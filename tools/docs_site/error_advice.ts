@@ -51,6 +51,7 @@ export const ADVICE: Readonly<Record<FailureCode, string>> = {
   quota_exceeded: "See [A full store](troubleshooting.md#a-full-store).",
   range_too_large: "Use smaller ranges; `raftkv del --prefix` deletes any number of keys.",
   request_timeout: "Retry, or raise `--request-ms-max` for a slow network.",
+  earlier_write_missing: "Retry, and name only the writes that are still under way.",
   response_dropped: "Read to learn its effect, and do not send it again under a new key.",
   revision_not_reached: "Try another node.",
   role_not_found: "Check `raftkv role list`.",

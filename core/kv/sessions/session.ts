@@ -101,6 +101,13 @@ export class SessionTable {
       findReplyBySequence(session, sequence) === undefined;
   }
 
+  /** Whether a request of a known session was executed, or is too old ever to be. */
+  isSettled({ session: id, sequence }: SessionRef): boolean {
+    const session = this.#sessions.get(id);
+    return session !== undefined && (sequence < oldestUnexpiredSequence(session) ||
+      findReplyBySequence(session, sequence) !== undefined);
+  }
+
   /** Looks up the cached reply to a request, and marks its session as just used. */
   lookup(ref: SessionRef, request: RequestToDeduplicate): ReplyLookup {
     const { clockMs } = request;

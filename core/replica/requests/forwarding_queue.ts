@@ -25,6 +25,8 @@
 // - A request travels one hop. A node never forwards what a peer has sent it.
 // - New requests wait while those of an earlier term are undecided, so that writes keep their
 //   order.
+// - A request that follows others is not started or sent once one of those may have failed. The client
+//   would retry that one, which would then take effect last.
 // - The id is stored beside the payload, and changes no state, hash or limit. Entries from before
 //   cluster version 5 have none. It takes about 11 bytes, or 2 for a write that was not forwarded.
 //
@@ -111,6 +113,8 @@ export class ForwardingQueue<Body> {
   #mayHaveNonClientRequests = false;
   #isHolding = false;
   #isStopping = false;
+  /** The highest id among the failed requests that their clients may retry. */
+  #lastFailedId = -Infinity;
 
   constructor(options: QueueOptions<Body>) {
     this.#options = options;
@@ -325,6 +329,9 @@ export class ForwardingQueue<Body> {
     const { output, responseType: type } = this.#options;
     switch (origin.kind) {
       case "client":
+        if (reason !== "quota_exceeded") {
+          this.#lastFailedId = Math.max(this.#lastFailedId, origin.requestId);
+        }
         return output.fail(origin.requestId, reason === "not_leader" ? "no_leader" : reason);
       case "peer": {
         const { from, sender, requestId } = origin;
@@ -351,6 +358,7 @@ export class ForwardingQueue<Body> {
       }
       this.#release(request);
       if (origin.kind === "peer" && origin.term !== node.term) this.fail(origin, "not_leader");
+      else if (this.#mayOvertake(origin)) this.fail(origin, "overloaded");
       else this.#keepIfRefused(request, start(request));
     }
   }
@@ -368,7 +376,10 @@ export class ForwardingQueue<Body> {
         sentBytes + this.#options.sizeOf(body) > IN_FLIGHT_BYTES_MAX;
       if (this.#isLeaderBusy) break;
       count++;
-      this.#send(this.#forwarded.add({ origin, body }, target));
+      if (this.#mayOvertake(origin)) {
+        this.#release({ origin, body });
+        this.fail(origin, "overloaded");
+      } else this.#send(this.#forwarded.add({ origin, body }, target));
     }
     this.#waiting.splice(0, count);
   }
@@ -380,7 +391,15 @@ export class ForwardingQueue<Body> {
   #resend(term: Term): void {
     this.#needsResend = false;
     const cut = this.#forwarded.filter((request) => request.term === term);
-    for (const request of cut) this.#send(request);
+    for (const request of cut) {
+      if (this.#mayOvertake(request.origin)) this.fail(this.#take(request).origin, "unknown");
+      else this.#send(request);
+    }
+  }
+
+  /** Whether a request that this one follows may have failed. A later failure is a false alarm. */
+  #mayOvertake(origin: Origin): boolean {
+    return origin.kind === "client" && (origin.followsId ?? Infinity) <= this.#lastFailedId;
   }
 
   #send(request: ForwardedRequest<Body>): void {

@@ -14,6 +14,8 @@ export interface ClientOrigin {
   readonly deadlineMs: number;
   /** The time of arrival if the client asked for timings, else null. */
   readonly tracedFromMs: number | null;
+  /** The first of the earlier requests that this one must not overtake. */
+  readonly followsId?: RequestId | undefined;
 }
 
 /** A peer that forwards a request of its client. */

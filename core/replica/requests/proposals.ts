@@ -101,11 +101,11 @@ export class Proposals<Result> {
 
   /** Adds a client's command. */
   add(
-    { requestId, payload, deadlineMs, isTraced }: Extract<Input, { kind: "propose" }>,
+    { requestId, payload, deadlineMs, isTraced, followsId }: Extract<Input, { kind: "propose" }>,
     nowMs: number,
   ): void {
     const tracedFromMs = isTraced === true ? nowMs : null;
-    this.#queue.add({ kind: "client", requestId, deadlineMs, tracedFromMs }, payload);
+    this.#queue.add({ kind: "client", requestId, deadlineMs, tracedFromMs, followsId }, payload);
   }
 
   /** Adds a command that a peer forwards for its client. */

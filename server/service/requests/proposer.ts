@@ -1,5 +1,5 @@
-// Hands a command to the replica. The command is encoded with its caller, and waits in the write
-// queue if it is costly or many others are in progress.
+// Hands a command to the replica. The command may wait for earlier ones of its session, is encoded with
+// its caller, and waits in the write queue if it is costly or many others are in progress.
 
 import { invariant } from "@raftkv/core";
 import {
@@ -8,6 +8,7 @@ import {
   type CommandResult,
   encodeCallerAndCommand,
   type KvStateMachine,
+  requestKeyOf,
   writeCostOf,
 } from "@raftkv/core/kv";
 import type { Guard } from "../../auth/guard.ts";
@@ -19,6 +20,7 @@ import { timingSpansOfWrite } from "../response_info.ts";
 import { COSTLY_WRITES_IN_FLIGHT_COST_MAX } from "../../flow/limits.ts";
 import { fairnessKeyOf, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";
 import type { LeaseRenewalBatcher } from "./renewals.ts";
+import type { OrderedSessionRef, SessionOrder, Turn } from "./session_order.ts";
 
 /** The parts of a node that a command passes through on its way to the replica. */
 interface ProposerOptions {
@@ -26,6 +28,7 @@ interface ProposerOptions {
   readonly machine: KvStateMachine;
   readonly monitor: Monitor;
   readonly guard: Guard;
+  readonly order: SessionOrder;
   readonly queue: WriteQueue;
   readonly renewals: LeaseRenewalBatcher;
   readonly requests: ReplicaRequests<CommandResult>;
@@ -38,6 +41,8 @@ interface Proposal {
   readonly callbacks: Callbacks<CommandResult>;
   /** Whether the log entry includes the caller, which a store without tokens or an audit never reads. */
   readonly namesCaller: boolean;
+  /** Set if the command follows others of its session, or others may follow it. */
+  readonly turn?: Turn;
 }
 
 /** A proposal as the replica takes it. */
@@ -56,7 +61,25 @@ export class Proposer {
   /** Proposes a command now or later, and calls back with its result. */
   propose(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void {
     const namesCaller = command.kind === "auth" || this.#options.guard.auth.isUsed;
-    this.#send({ command, options, callbacks, namesCaller });
+    const once = requestKeyOf(command);
+    const ref: OrderedSessionRef | null = once !== undefined && "session" in once ? once : null;
+    // The writes of a WebSocket or an embedded handle are in order already, and so skip the bookkeeping.
+    if (ref === null || (ref.after === undefined && options.onQueued !== undefined)) {
+      this.#send({ command, options, callbacks, namesCaller });
+    } else {
+      this.#options.order.add(ref, {
+        timeoutMs: options.timeoutMs,
+        reject: callbacks.reject,
+        start: (turn, timeoutMs) =>
+          this.#send({
+            command,
+            options: { ...options, timeoutMs },
+            callbacks: withEndCallback(callbacks, turn.onEnd),
+            namesCaller,
+            turn,
+          }),
+      });
+    }
     options.onQueued?.();
   }
 
@@ -100,20 +123,18 @@ export class Proposer {
 
   #encode(proposal: Proposal): EncodedProposal {
     const { host: { clock }, monitor, guard } = this.#options;
-    const { command, options, callbacks: { resolve, reject }, namesCaller } = proposal;
+    const { command, options, callbacks: { resolve, reject }, namesCaller, turn } = proposal;
     const caller = namesCaller ? guard.withBuiltInCredential(options.caller ?? ANONYMOUS) : null;
     const payload = encodeCallerAndCommand(command, caller);
     const explains = options.explain === true;
     const startMs = explains ? clock.nowMs() : 0;
     return {
       payload,
-      inputOf: (requestId, deadlineMs) => ({
-        kind: "propose",
-        requestId,
-        payload,
-        deadlineMs,
-        isTraced: explains,
-      }),
+      inputOf: (requestId, deadlineMs) => {
+        turn?.onProposed(requestId);
+        const followsId = turn?.followsId;
+        return { kind: "propose", requestId, payload, deadlineMs, isTraced: explains, followsId };
+      },
       resolve: (reply) => {
         invariant(reply.kind === "applied", "the reply to a proposal is of the kind applied");
         const { result, trace } = reply;

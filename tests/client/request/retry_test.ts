@@ -42,6 +42,7 @@ function decide(
 /** Codes that need an action of the client, or leave the outcome unknown. */
 const SPECIAL: Partial<Record<FailureCode, readonly [Decided, Decided, Decided]>> = {
   session_expired: ["give_up", "retry_in_new_session", "unknown"],
+  earlier_write_missing: ["retry", "retry", "retry"],
   overloaded: ["retry", "retry", "retry"],
   no_leader: ["retry", "retry", "retry"],
   leadership_lost: ["retry", "retry", "retry"],
@@ -81,7 +82,7 @@ Deno.test("the test's retry table lists every error code that is retryable or ha
   const marked = CODES.filter((code) =>
     FAILURES[code].retryable || FAILURES[code].outcome === "unknown"
   );
-  assertEquals([...marked, "session_expired"].toSorted(), Object.keys(SPECIAL).toSorted());
+  assertEquals(marked.toSorted(), Object.keys(SPECIAL).toSorted());
 });
 
 Deno.test("decideRetry decides by the kind of failure, the kind of request and earlier attempts", () => {

@@ -166,3 +166,47 @@ Deno.test("a queued request that expires fails with overloaded on a leader, and 
   });
   assertEquals(reasons, ["overloaded", "no_leader", "overloaded"]);
 });
+
+// [P-13]
+Deno.test("a request is not started, forwarded or sent again once one that it follows has failed", () => {
+  for (const way of ["start", "forward", "resend"] as const) {
+    const { queue, output } = empty();
+    const started: unknown[] = [];
+    const flush = () =>
+      queue.flush(way === "start" ? LEADER : FOLLOWER, {
+        nowMs: 0,
+        isUp: () => true,
+        start: ({ body }) => void started.push(body[0]),
+      });
+    queue.add(client(1, 100), Uint8Array.of(1));
+    queue.add({ ...client(2), followsId: 1 }, Uint8Array.of(2));
+    queue.add({ ...client(3), followsId: 2 }, Uint8Array.of(3));
+    queue.add(client(4), Uint8Array.of(4));
+    if (way === "resend") {
+      flush();
+      queue.onPeerDown(n2);
+      output.take();
+    }
+    queue.expire(100);
+    flush();
+    const { replies, messages } = output.take();
+    const sent = messages.map(({ message }) =>
+      message.type === "forward_request" && message.payload[0]
+    );
+    assertEquals([[...started, ...sent], replies.map(({ requestId }) => requestId)], [[4], [
+      1,
+      2,
+      3,
+    ]]);
+    assertEquals(queue.count, way === "start" ? 0 : 1);
+  }
+});
+
+// [P-13]
+Deno.test("a refusal for the quota, which no client retries, does not stop the requests behind it", () => {
+  const { queue, output, flush } = empty();
+  queue.fail(client(1), "quota_exceeded");
+  queue.add({ ...client(2), followsId: 1 }, MIB);
+  flush(FOLLOWER);
+  assertEquals(output.take().messages.length, 1);
+});

@@ -20,6 +20,7 @@ import {
   LeaseRenewalBatcher,
 } from "../../../server/service/requests/renewals.ts";
 import { ReplicaRequests } from "../../../server/service/requests/replica_requests.ts";
+import { SessionOrder } from "../../../server/service/requests/session_order.ts";
 import type { CallOptions } from "../../../server/service/services.ts";
 import { until } from "../../support/harness/until.ts";
 import { ManualClock } from "../../support/host.ts";
@@ -60,6 +61,7 @@ class Subject {
       machine,
       guard,
       monitor: new Monitor(host),
+      order: new SessionOrder({ clock, machine, askForCommits() {} }),
       queue: this.queue,
       renewals: new LeaseRenewalBatcher({
         clock,
