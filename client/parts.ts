@@ -71,7 +71,8 @@ export function createRequestStack(
     isLearning,
     mayReach: (url) => keepsTls(given, url, { hasCa }) && transport.mayReach(url),
   });
-  const context = { ...shared, ...reporter, random, discovery, timeoutMs, token };
+  const isEmbedded = options.direct !== undefined;
+  const context = { ...shared, ...reporter, random, discovery, timeoutMs, token, isEmbedded };
   return {
     context,
     connections,

@@ -4,7 +4,7 @@ import type { PutAnswer } from "@raftkv/core/api";
 import { Limiter } from "./time/limiter.ts";
 import { RequestScope } from "./time/request_scope.ts";
 import { backoffMs } from "./time/backoff.ts";
-import type { Timers } from "./time/timers.ts";
+import { sharesWorkBetweenRequests, type Timers } from "./time/timers.ts";
 import type { Kv } from "./kv.ts";
 import { KvError } from "./kv_error.ts";
 import { type PutOptions, UPDATE_OPTIONS } from "./options.ts";
@@ -82,7 +82,7 @@ export class Updater {
     const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
     const limiter = this.#limiters.get(fullKey) ??
       new Limiter({ timers, waitReason, slots: 1, holdMsMax: SAME_KEY_BLOCKING_MS_MAX });
-    this.#limiters.set(fullKey, limiter);
+    if (sharesWorkBetweenRequests()) this.#limiters.set(fullKey, limiter);
     try {
       return await limiter.run({ timeoutMs, signal: options.signal }, async (leftMs) => {
         const scope = new RequestScope(timers, leftMs, [closed, options.signal]);

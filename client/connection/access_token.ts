@@ -3,7 +3,7 @@
 
 import { isErrorLike, KvError } from "../kv_error.ts";
 import type { RequestScope } from "../time/request_scope.ts";
-import type { Timers } from "../time/timers.ts";
+import { sharesWorkBetweenRequests, type Timers } from "../time/timers.ts";
 import type { AttemptFailure } from "./attempt.ts";
 
 /**
@@ -97,6 +97,7 @@ export class AccessToken {
   }
 
   #renew(scope: RequestScope): Promise<void> {
+    if (!sharesWorkBetweenRequests()) this.#pendingCall = undefined;
     this.#pendingCall ??= this.#callTokenFunction().finally(() => this.#pendingCall = undefined);
     return scope.waitFor(this.#pendingCall, scope.remainingMs);
   }

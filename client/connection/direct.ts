@@ -40,7 +40,6 @@ export function directChannel(send: SendDirect): DirectChannel {
 
 class DirectLink implements Link {
   from: ResponseSource = { nodeId: null, leaderId: null };
-  readonly isOwn = true;
   readonly heardMs = Infinity;
   readonly #send: SendDirect;
   readonly #token: AccessToken;

@@ -14,8 +14,6 @@ import {
 
 /** A connection that carries requests as messages. */
 export interface Link {
-  /** Whether it leads to the program's own node, where all writes of a handle keep their order. */
-  readonly isOwn: boolean;
   /** The node at the other end. */
   readonly from: ResponseSource;
   /** The time of the node's last message; infinite if the link cannot lose one. */

@@ -53,7 +53,6 @@ type RequestListener = Listener & { request?: LinkRequest | undefined };
 
 /** One WebSocket connection to a node, with its state and the times that show whether it is alive. */
 export class SocketConnection implements Link {
-  readonly isOwn = false;
   readonly socket: SocketMultiplexer;
   /** Resolves when the connection is closed. */
   readonly closed: Promise<void>;

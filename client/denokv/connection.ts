@@ -24,7 +24,6 @@ import { type Bounds, writtenRangeOf } from "./key_range.ts";
 import { ReadMessage, touchesOf, WriteMessage } from "./messages.ts";
 import { PendingRanges } from "./pending_ranges.ts";
 import { checkLimit } from "./refusal.ts";
-import { WriteGate } from "./write_gate.ts";
 
 /** Failures whose cause is the request itself. `Deno.Kv` reports these as a `TypeError`. */
 const INVALID_REQUEST_CODES: ReadonlySet<KvErrorCode> = new Set([
@@ -41,28 +40,25 @@ const INVALID_REQUEST_CODES: ReadonlySet<KvErrorCode> = new Set([
 /** A database handle's reference to a client, which other handles may share. */
 export interface ClientReference {
   readonly client: KvConnectClient;
-  /** Identifies the handle to a shared client, which gives each caller its own request queue. */
+  /** Identifies the handle to a shared client, whose callers take turns. */
   readonly caller?: object;
   /** Releases the handle's reference to the client. It is called once. */
   readonly release: () => Promise<void>;
 }
 
-/** A write that is complete only once the date is known, or a `Blob` in one of its values has been read. */
+/** A write that is complete only once the date is known, a `Blob` has been read, or after reads. */
 interface UnfinishedWrite {
   readonly checks: readonly Check[];
   /** Its mutations, whose times may be wrong and whose values may be missing. */
   readonly mutations: readonly Mutation[];
   /** The size to assume for the missing values. */
-  readonly missingBytes: number;
-  readonly whole: Promise<AtomicWrite>;
-}
-
-/** A write that depends on reads, and so may take several attempts. */
-interface DependentWrite extends AtomicWrite {
+  readonly missingBytes?: number;
   /** The keys of queues on which it must keep its order with other such writes. */
-  readonly guardedKeys: readonly string[];
-  /** Sends the reads and the attempts, which wait for no other call of the handle. */
-  readonly run: (connection: Pick<Connection, "read" | "write">) => Promise<AtomicWriteOutput>;
+  readonly guardedKeys?: readonly string[];
+  /** Returns the whole write. Its reads wait for no other call of the handle. */
+  readonly complete: (read: Connection["read"]) => Promise<AtomicWrite>;
+  /** Whether an output shows that those reads are outdated, so that the write must begin again. */
+  readonly mustRepeat?: (output: AtomicWriteOutput) => boolean;
 }
 
 /** How a write waits. `after` is the start of the watches that must see it. */
@@ -98,9 +94,8 @@ export class Connection {
   readonly #name: string;
   readonly #release: () => Promise<void>;
   readonly #closed = new AbortController();
-  readonly #writes = new PendingRanges();
-  readonly #startingWatches = new PendingRanges();
-  readonly #gate = new WriteGate();
+  readonly #writes: PendingRanges;
+  readonly #startingWatches: PendingRanges;
   #released: Promise<void> | undefined;
 
   constructor({ client, caller, release }: ClientReference, name: string) {
@@ -108,7 +103,7 @@ export class Connection {
     this.random = client.random;
     this.clock = clocks.getOrInsertComputed(client, () => {
       // A read without ranges needs no permission.
-      const ask = () => client.read(name, new ReadMessage({}), { skipsQueue: true });
+      const ask = () => client.read(name, new ReadMessage({}), { isUrgent: true });
       return new ClusterClock(client.timers, async () => decodeRead(await ask()).dateMs);
     });
     this.waitReason = () => client.obstacle;
@@ -116,6 +111,8 @@ export class Connection {
     this.#caller = caller;
     this.#name = name;
     this.#release = release;
+    this.#writes = new PendingRanges(client.timers);
+    this.#startingWatches = new PendingRanges(client.timers);
   }
 
   /** A number that changes when the client moves to another store. */
@@ -145,17 +142,11 @@ export class Connection {
   }
 
   /** Applies a write at most once. */
-  write(write: AtomicWrite | UnfinishedWrite | DependentWrite): Promise<AtomicWriteOutput> {
+  write(write: AtomicWrite | UnfinishedWrite): Promise<AtomicWriteOutput> {
     const ranges = (write.mutations ?? []).map(writtenRangeOf);
-    const caller = this.#caller;
     const after = this.#startingWatches.endOfCallsIn(ranges);
-    const send = (write: AtomicWrite | UnfinishedWrite) =>
-      this.#write(write, { caller, touches: () => touchesOf(write), after });
-    const read = (ranges: readonly ReadRange[]) =>
-      this.#read({ ranges }, { caller }).then(rangesOf);
-    const output = "run" in write
-      ? this.#gate.hold(write, () => write.run({ read, write: send }))
-      : this.#gate.pass(write, send);
+    const touches = () => touchesOf(write);
+    const output = this.#write(write, { caller: this.#caller, touches, after });
     this.#writes.add(ranges, output);
     return output;
   }
@@ -167,7 +158,7 @@ export class Connection {
   forListener(): ListenerConnection {
     const { timers, random, clock, waitReason } = this;
     const readWithTime = (ranges: readonly ReadRange[]) =>
-      this.#read({ ranges, withTime: true }, { skipsQueue: true }) as Promise<TimedOutput>;
+      this.#read({ ranges, withTime: true }, { isUrgent: true }) as Promise<TimedOutput>;
     return {
       timers,
       random,
@@ -175,7 +166,7 @@ export class Connection {
       waitReason,
       read: (ranges) => readWithTime(ranges).then(rangesOf),
       readWithTime,
-      write: (write) => this.#write(write, { skipsQueue: true }),
+      write: (write) => this.#write(write, { isUrgent: true }),
       watch: (keys, signal) => this.#watchKeys(keys, signal),
     };
   }
@@ -246,17 +237,23 @@ export class Connection {
     { after, ...options }: WriteOptions,
   ): Promise<AtomicWriteOutput> {
     this.#closed.signal.throwIfAborted();
-    const isUnfinished = "whole" in write;
-    const message = new WriteMessage(write, isUnfinished ? write.missingBytes : 0);
-    const whole = isUnfinished
-      ? Promise.all([write.whole, after]).then(([whole]) => new WriteMessage(whole))
-      : after?.then(() => message);
+    const { complete, mustRepeat, missingBytes }: Partial<UnfinishedWrite> = write;
+    const message = new WriteMessage(write, missingBytes);
+    const prepare = (complete || after) && (async () => {
+      await after;
+      // As another caller, these reads take turns with those of the program.
+      const read: Connection["read"] = (ranges) =>
+        this.#read({ ranges }, { caller: this }).then(rangesOf);
+      return complete ? new WriteMessage(await complete(read)) : message;
+    });
     const sent = this.clock.isUsed ? this.clock.reading() : null;
-    const response = await this.#client.write(this.#name, message, { ...options, whole })
-      .catch(rethrowInvalidRequestAsTypeError);
-    const output: AtomicWriteOutput = types.isUint8Array(response)
-      ? ATOMIC_WRITE_OUTPUT.decode(response)
-      : response;
+    const output = decodeWrite(
+      await this.#client.write(this.#name, message, {
+        ...options,
+        prepare,
+        mustRepeat: mustRepeat && ((response) => mustRepeat(decodeWrite(response))),
+      }).catch(rethrowInvalidRequestAsTypeError),
+    );
     if (sent !== null && output.dateMs !== undefined) this.clock.adjust(output.dateMs, sent);
     return output;
   }
@@ -264,6 +261,10 @@ export class Connection {
 
 function decodeRead(response: object): SnapshotReadOutput {
   return types.isUint8Array(response) ? SNAPSHOT_READ_OUTPUT.decode(response) : response;
+}
+
+function decodeWrite(response: object): AtomicWriteOutput {
+  return types.isUint8Array(response) ? ATOMIC_WRITE_OUTPUT.decode(response) : response;
 }
 
 function rangesOf({ ranges = [] }: SnapshotReadOutput): readonly ReadRangeOutput[] {

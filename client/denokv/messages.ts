@@ -71,10 +71,14 @@ function withoutJson(write: AtomicWrite): AtomicWrite {
 }
 
 /**
- * Returns the keys on which a write must follow earlier ones. Those of queues are left out: every
- * message writes its queue's signal, and has its order in its own key.
+ * Returns the keys on which a write must follow earlier ones. Of the keys of queues, only the guarded
+ * ones count: every message writes its queue's signal, and has its order in its own key.
  */
-export function touchesOf({ checks = [], mutations = [] }: AtomicWrite): readonly Touch[] {
+export function touchesOf(
+  { checks = [], mutations = [], guardedKeys = [] }: AtomicWrite & {
+    readonly guardedKeys?: readonly string[];
+  },
+): readonly Touch[] {
   const changed = mutations.map(({ key = "", mutationType: type }): Touch => {
     if (type === MUTATION_TYPE.deletePrefix) return { key, isPrefix: true };
     if (type === MUTATION_TYPE.set || type === MUTATION_TYPE.delete) return { key };
@@ -82,5 +86,6 @@ export function touchesOf({ checks = [], mutations = [] }: AtomicWrite): readonl
     return { key: type === MUTATION_TYPE.setVersionstampedKey ? `${key}\0` : key, kind: `${type}` };
   });
   return [...checks.map(({ key = "" }) => ({ key, kind: "read" })), ...changed]
-    .filter(({ key }) => key < QUEUE_RANGE.start || key >= QUEUE_RANGE.end);
+    .filter(({ key }) => key < QUEUE_RANGE.start || key >= QUEUE_RANGE.end)
+    .concat(guardedKeys.map((key) => ({ key })));
 }

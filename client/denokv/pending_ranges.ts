@@ -3,6 +3,7 @@
 // A call is indexed only once another looks for it. So neither an import nor a program that awaits each
 // call pays for the index, and no read looks at all pending writes.
 
+import { KvError, type Timers } from "@raftkv/client";
 import type { ReadRange } from "@raftkv/core/kv-connect";
 import { pcg32 } from "@raftkv/core/random";
 import { RangeIndex } from "@raftkv/core/range-index";
@@ -10,14 +11,14 @@ import type { Bounds } from "./key_range.ts";
 
 interface PendingCall {
   readonly ranges: readonly Bounds[];
-  /** Resolves when the call has ended in any way. */
-  readonly ended: Promise<void>;
+  /** Resolves when the call has ended in any way: to the time, or to -Infinity if it has timed out. */
+  readonly ended: Promise<number>;
 }
 
 /** The pending calls of one key, or of the keys below one prefix. */
 interface PendingRange {
-  /** Resolves when all of them have ended. */
-  ended: Promise<void>;
+  /** Resolves when all of them have ended, to the latest of their times. */
+  ended: Promise<number>;
 }
 
 /** The calls of one database handle that have begun and not ended, by their keys. */
@@ -26,16 +27,29 @@ export class PendingRanges {
   /** The indexed ranges by their `end`, which differs between a key and the keys below it. */
   readonly #ranges = new Map<string, PendingRange>();
   readonly #index = new RangeIndex<PendingRange>(pcg32(1));
+  readonly #timers: Timers;
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
 
   /** Adds a call until `response` is settled. */
   add(ranges: readonly Bounds[], response: Promise<unknown>): void {
-    const forget = () => void this.#unindexed.delete(call);
-    const call = { ranges, ended: response.then(forget, forget) };
+    const end = (result: unknown): number => {
+      this.#unindexed.delete(call);
+      return result instanceof KvError && result.code === "timeout"
+        ? -Infinity
+        : this.#timers.nowMs();
+    };
+    const call = { ranges, ended: response.then(end, end) };
     this.#unindexed.add(call);
   }
 
-  /** Returns a promise for the end of the pending calls in these ranges; undefined if there are none. */
-  endOfCallsIn(ranges: readonly ReadRange[]): Promise<unknown> | undefined {
+  /**
+   * Returns a promise for the end of the pending calls in these ranges, with the time of their last
+   * response; undefined if there are none.
+   */
+  endOfCallsIn(ranges: readonly ReadRange[]): Promise<number> | undefined {
     for (const { ranges, ended } of this.#unindexed) {
       for (const range of ranges) this.#indexRange(range, ended);
     }
@@ -44,12 +58,12 @@ export class PendingRanges {
     const found = ranges.flatMap(({ start = "", end = "" }) =>
       this.#index.overlapping({ start, end })
     );
-    return found.length === 0 ? undefined : Promise.all(new Set(found.map(({ ended }) => ended)));
+    return found.length === 0 ? undefined : latestOf(new Set(found.map(({ ended }) => ended)));
   }
 
-  #indexRange(range: Bounds, callEnded: Promise<void>): void {
+  #indexRange(range: Bounds, callEnded: Promise<number>): void {
     const earlier = this.#ranges.get(range.end);
-    const ended = earlier?.ended.then(() => callEnded) ?? callEnded;
+    const ended = earlier ? latestOf([earlier.ended, callEnded]) : callEnded;
     const found = Object.assign(earlier ?? {}, { ended });
     this.#ranges.set(range.end, found);
     this.#index.add(found, range);
@@ -59,4 +73,8 @@ export class PendingRanges {
       this.#index.delete(found);
     });
   }
+}
+
+async function latestOf(times: Iterable<Promise<number>>): Promise<number> {
+  return (await Promise.all(times)).reduce((one, other) => Math.max(one, other));
 }

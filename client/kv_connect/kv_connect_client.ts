@@ -11,9 +11,9 @@ import type { Fetch } from "../connection/http.ts";
 import type { TokenSource } from "../connection/access_token.ts";
 import type { Discovery } from "../nodes/discovery.ts";
 import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
-import { Limiter } from "../time/limiter.ts";
+import { earlierCallsTimeoutError, Limiter } from "../time/limiter.ts";
 import { onAbort, type RequestScope } from "../time/request_scope.ts";
-import type { Call, Touch, UnencodedMessage } from "../wire/operation.ts";
+import type { Call, Touch, UnencodedMessage, WriteQueueing } from "../wire/operation.ts";
 import { Requester } from "../request/requester.ts";
 import { hasShape, isStream } from "../wire/response_checks.ts";
 import { SocketWatch } from "../connection/socket_watch.ts";
@@ -38,10 +38,7 @@ export { onAbort, type Touch };
  * about the length of an election. The limit grows by as much with each further attempt.
  */
 const HEDGE_DELAY_MS_MAX = 1_500;
-/**
- * The limit on concurrent reads, on concurrent writes, and on watches being opened. Each may take a
- * connection.
- */
+/** The limit on concurrent reads, and on watches being opened. Each may take a connection. */
 const IN_FLIGHT_MAX = 64;
 /**
  * After a response larger than `WEBSOCKET_REQUEST_BYTES_MAX`, reads use HTTP for this time, since
@@ -55,19 +52,8 @@ export interface DatabaseMetadata {
   readonly endpoints: readonly { readonly url: string }[];
 }
 
-/** How a read or write waits for its turn. */
-interface QueueingOptions {
-  /**
-   * Identifies one of several callers that share the client. Each then has its own queue, so that the
-   * others do not wait for the whole of its bursts.
-   */
-  readonly caller?: object | undefined;
-  /**
-   * Whether the call skips the queue for the 64 slots, as those of a queue's listener must. The caller
-   * sends only a few such calls at a time.
-   */
-  readonly skipsQueue?: boolean | undefined;
-}
+/** How a read or write waits for its turn. A caller sends only a few urgent calls at a time. */
+type QueueingOptions = Pick<WriteQueueing, "caller" | "isUrgent">;
 
 /** A request as bytes, or as an object that can be encoded. */
 type RequestMessage = Uint8Array | UnencodedMessage;
@@ -92,8 +78,6 @@ export interface KvWatchOptions<State> {
 /** The silence after which the node of a watch counts as hung: it sends a ping every five seconds. */
 const WATCH_SILENCE_MS_MAX = 7_000;
 
-type ReadAndWriteLimiters = Readonly<Record<"reads" | "writes", Limiter>>;
-
 /** A connection to the databases of a cluster. Its requests reject with a `KvError`. */
 export class KvConnectClient implements AsyncDisposable {
   /** The client's clock and timers: those of the `timers` option, or else the runtime's. */
@@ -107,8 +91,8 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #watchRequesterOn: (fetch: Fetch, keepsAll: boolean) => Requester;
   readonly #requester: Requester;
   readonly #timeoutMs: number;
-  readonly #limiters: ReadAndWriteLimiters & { readonly watches: Limiter };
-  readonly #callers = new WeakMap<object, ReadAndWriteLimiters>();
+  readonly #reads: Limiter;
+  readonly #openingWatches: Limiter;
   readonly #pools: WatchPools;
   readonly #release: () => Promise<void>;
   /** The time of the last read response that was larger than `WEBSOCKET_REQUEST_BYTES_MAX`. */
@@ -142,7 +126,9 @@ export class KvConnectClient implements AsyncDisposable {
           sendWatch(attempt, { send: (each) => send(endpoint, each, fetch), keepsAll }),
       });
     this.#requester = requester;
-    this.#limiters = { reads: this.#limiter(), writes: this.#limiter(), watches: this.#limiter() };
+    const limit = { timers, slots: IN_FLIGHT_MAX, waitReason: () => this.obstacle };
+    this.#reads = new Limiter(limit);
+    this.#openingWatches = new Limiter(limit);
     this.#pools = new WatchPools({ ...options, token }, fetch);
     this.#release = release;
   }
@@ -174,24 +160,24 @@ export class KvConnectClient implements AsyncDisposable {
   /**
    * Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`.
    *
-   * @param options `after` is the end of earlier writes, for which the read waits. Meanwhile its
-   *   timeout restarts whenever a write succeeds, as theirs does.
+   * @param options `after` is the end of earlier writes, for which the read waits. It resolves to the
+   *   time of their last response, at which the read's timeout restarts.
    */
   async read<Message extends RequestMessage>(
     database: string,
     message: Message,
-    { after, ...queueing }: QueueingOptions & { readonly after?: Promise<unknown> | undefined } =
-      {},
+    { after, caller, isUrgent }: QueueingOptions & {
+      readonly after?: Promise<number> | undefined;
+    } = {},
   ): Promise<ResponseTo<Message>> {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
     let timeoutMs = this.#timeoutMs;
     if (after !== undefined) {
-      const arrivalMs = this.timers.nowMs();
-      await after;
-      timeoutMs = Math.ceil(this.#limiters.writes.leftMs(arrivalMs, timeoutMs));
-      if (timeoutMs <= 0) throw this.#limiters.writes.timeoutError(this.#timeoutMs);
+      const startMs = Math.max(this.timers.nowMs(), await after);
+      timeoutMs = Math.ceil(startMs + timeoutMs - this.timers.nowMs());
+      if (timeoutMs <= 0) throw earlierCallsTimeoutError(this.#timeoutMs, this.obstacle);
     }
-    return await this.#limit("reads", { ...queueing, timeoutMs }, async (timeoutMs) => {
+    const send = async (timeoutMs: number) => {
       const isSmall = message.length <= WEBSOCKET_REQUEST_BYTES_MAX &&
         this.timers.nowMs() - this.#largeReadMs >= HTTP_AFTER_LARGE_READ_MS;
       const output = await this.#requester.read({ ...call, isSmall, check: isOutput }, {
@@ -201,7 +187,8 @@ export class KvConnectClient implements AsyncDisposable {
         this.#largeReadMs = this.timers.nowMs();
       }
       return output as ResponseTo<Message>;
-    });
+    };
+    return await (isUrgent ? send(timeoutMs) : this.#reads.run({ timeoutMs, caller }, send));
   }
 
   /**
@@ -216,33 +203,25 @@ export class KvConnectClient implements AsyncDisposable {
   /**
    * Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`.
    *
-   * @param options `touches` returns the keys on which the write must follow earlier ones. With
-   *   `whole`, `message` only keeps the write's place until that is complete.
+   * @param options With `prepare`, `message` only keeps the place of the one that this returns.
    */
   write<Message extends RequestMessage>(
     database: string,
     message: Message,
-    options: QueueingOptions & Pick<Call<unknown>, "touches"> & {
-      whole?: Promise<Message> | undefined;
-    } = {},
+    { touches = () => [], prepare, ...options }:
+      & Partial<Omit<WriteQueueing, "prepare">>
+      & { readonly prepare?: (() => Promise<Message>) | undefined } = {},
   ): Promise<ResponseTo<Message>> {
-    const callOf = (message: Message): Call<object> => ({
-      op: "atomicWrite",
+    const requestOf = (message: Message) => ({
+      op: "atomicWrite" as const,
       fields: { database },
       message,
-      prefer: "leader",
       isSmall: message.length <= WEBSOCKET_REQUEST_BYTES_MAX,
-      check: isOutput,
-      touches: options.touches,
-      isUrgent: options.skipsQueue,
     });
-    const whole = options.whole?.then(callOf);
-    // The caller gets this error when the write's turn comes.
-    whole?.catch(() => {});
-    const call = whole === undefined ? callOf(message) : { ...callOf(message), whole };
-    const send = (timeoutMs: number, onHeld?: () => void) =>
-      this.#requester.write({ ...call, onHeld }, { timeoutMs });
-    return this.#limit("writes", options, send) as Promise<ResponseTo<Message>>;
+    const complete = prepare && (() => prepare().then(requestOf));
+    const queueing = { ...options, touches, isPatient: true, prepare: complete };
+    const call = { ...requestOf(message), prefer: "leader", check: isOutput, queueing } as const;
+    return this.#requester.write(call, {}) as Promise<ResponseTo<Message>>;
   }
 
   /**
@@ -284,40 +263,8 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   #read<T>(call: Call<T>): Promise<T> {
-    return this.#limit(
-      "reads",
-      {},
-      (timeoutMs) => this.#requester.read(call, { timeoutMs }),
-    );
-  }
-
-  /** Runs work once there is a free slot, both in the caller's own limiter and in the client's. */
-  #limit<T>(
-    kind: keyof ReadAndWriteLimiters,
-    { caller, skipsQueue, timeoutMs = this.#timeoutMs }: QueueingOptions & { timeoutMs?: number },
-    work: (timeoutMs: number, leave?: () => void) => Promise<T>,
-  ): Promise<T> {
-    if (skipsQueue) return work(timeoutMs);
-    const shared = this.#limiters[kind];
-    if (caller === undefined) return shared.run({ timeoutMs }, work);
-    const { reads, writes } = this.#limiters;
-    const own = this.#callers.get(caller) ??
-      { reads: this.#limiter(reads), writes: this.#limiter(writes) };
-    this.#callers.set(caller, own);
-    return own[kind].run(
-      { timeoutMs },
-      (timeoutMs, leaveOwn) =>
-        shared.run({ timeoutMs }, (timeoutMs, leave) =>
-          work(timeoutMs, () => {
-            leave();
-            leaveOwn();
-          })),
-    );
-  }
-
-  #limiter(next?: Limiter): Limiter {
-    const { timers } = this;
-    return new Limiter({ timers, slots: IN_FLIGHT_MAX, waitReason: () => this.obstacle, next });
+    const timeoutMs = this.#timeoutMs;
+    return this.#reads.run({ timeoutMs }, (timeoutMs) => this.#requester.read(call, { timeoutMs }));
   }
 
   /** A watch opens like any read, with retries and hedging. Only its first opening has a timeout. */
@@ -343,7 +290,7 @@ export class KvConnectClient implements AsyncDisposable {
           timeoutMs,
         });
       const limit = { timeoutMs: hasBegun ? Infinity : this.#timeoutMs, signal };
-      const body = await this.#limiters.watches.run(limit, send).catch((error) => {
+      const body = await this.#openingWatches.run(limit, send).catch((error) => {
         const isTransient = hasBegun && error instanceof KvError && error.retryable;
         throw isTransient ? new WatchBroken({ kind: "lost", message: error.message }) : error;
       });

@@ -334,5 +334,5 @@ export class Discovery {
 /** Whether a node has responded with a retryable error, so that it cannot serve the request now. */
 function isRetryableErrorResponse(result: AttemptResult): boolean {
   return result.kind === "failure" && result.failure.kind === "responded" &&
-    result.failure.retryable;
+    result.failure.retryable && result.failure.code !== "earlier_write_missing";
 }

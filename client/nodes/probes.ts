@@ -3,7 +3,7 @@
 import type { Attempt, AttemptResult, SendAttempt } from "../connection/attempt.ts";
 import { PROBE_TIMEOUT_MS } from "../connection/limits.ts";
 import { RequestScope, TIMED_OUT } from "../time/request_scope.ts";
-import type { Timers } from "../time/timers.ts";
+import { sharesWorkBetweenRequests, type Timers } from "../time/timers.ts";
 
 const PROBE_REQUESTS = {
   health: { operation: { op: "health", fields: {} } },
@@ -44,7 +44,7 @@ export class Probes {
         }
         return result;
       });
-    this.#underWay.set(`${probe} ${endpoint}`, asking);
+    if (sharesWorkBetweenRequests()) this.#underWay.set(`${probe} ${endpoint}`, asking);
     return asking;
   }
 

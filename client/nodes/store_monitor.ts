@@ -3,6 +3,7 @@
 import { replacementBeganEmpty } from "@raftkv/core/identity";
 import type { AttemptResult } from "../connection/attempt.ts";
 import { KvError } from "../kv_error.ts";
+import { sharesWorkBetweenRequests } from "../time/timers.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";
 import type { Probes } from "./probes.ts";
@@ -48,6 +49,7 @@ export class StoreMonitor {
 
   /** Starts a check if another store responds at a member's URL, unless a check is already running. */
   check(): void {
+    if (!sharesWorkBetweenRequests()) this.#runningCheck = null;
     if (this.#runningCheck !== null || !this.#context.endpoints.stores.mayBeReplaced) return;
     this.#runningCheck = this.#followSuccessor().finally(() => this.#runningCheck = null);
   }

@@ -1,41 +1,62 @@
-// The keys of a write, to find out whether its order matters relative to another.
+// The keys of writes, to find those whose order matters.
 
+import { LinkedList, type ListNode } from "../linked_list.ts";
 import type { OperationFields, Touch } from "../wire/operation.ts";
 
-/** The keys that one write changes or checks. */
-export class TouchedKeys {
-  readonly #keys = new Map<string, Touch>();
-  readonly #prefixes: Touch[] = [];
+/** A write's use of a key or prefix in a {@linkcode KeyIndex}. */
+export interface KeyUse<Write> {
+  readonly write: Write;
+  readonly touch: Touch;
+  /** Grows with each write that is added to the index. */
+  readonly order: number;
+  readonly list: LinkedList<KeyUse<Write>>;
+  place?: ListNode<KeyUse<Write>>;
+}
 
-  constructor(touches: readonly Touch[]) {
-    for (const touch of touches) {
-      const { key, isPrefix } = touch;
-      if (isPrefix) this.#prefixes.push(touch);
-      else this.#keys.set(key, commute(touch, this.#keys.get(key) ?? touch) ? touch : { key });
+/** The keys that pending writes change or check. */
+export class KeyIndex<Write> {
+  readonly #byKey = new Map<string, LinkedList<KeyUse<Write>>>();
+  readonly #prefixes = new LinkedList<KeyUse<Write>>();
+  #order = 0;
+
+  /** Adds a write that is later than all others. */
+  add(write: Write, touches: readonly Touch[]): readonly KeyUse<Write>[] {
+    const order = this.#order++;
+    return touches.map((touch) => {
+      let list = touch.isPrefix ? this.#prefixes : this.#byKey.get(touch.key);
+      if (list === undefined) this.#byKey.set(touch.key, list = new LinkedList());
+      const use: KeyUse<Write> = { write, touch, order, list };
+      use.place = list.add(use);
+      return use;
+    });
+  }
+
+  delete(uses: readonly KeyUse<Write>[]): void {
+    for (const { touch, list, place } of uses) {
+      list.delete(place!);
+      if (list.size === 0 && !touch.isPrefix) this.#byKey.delete(touch.key);
     }
   }
 
-  /** Whether the result of two writes may depend on their order. */
-  conflictsWith(other: TouchedKeys): boolean {
-    if (other.#keys.size < this.#keys.size) return other.conflictsWith(this);
-    for (const touch of this.#keys.values()) {
-      const same = other.#keys.get(touch.key);
-      if (same !== undefined && !commute(touch, same)) return true;
+  /** Yields the earlier writes on which the result of a write may depend, the last of each key first. */
+  *conflictsBefore(uses: readonly KeyUse<Write>[]): Generator<Write> {
+    for (const { touch, order, list: own, place } of uses) {
+      for (const list of [this.#prefixes, ...touch.isPrefix ? this.#byKey.values() : [own]]) {
+        for (let node = list === own ? place!.previous : list.last; node; node = node.previous) {
+          if (node.item.order < order && conflict(touch, node.item.touch)) yield node.item.write;
+        }
+      }
     }
-    return this.#covers(other) || other.#covers(this);
-  }
-
-  #covers(other: TouchedKeys): boolean {
-    return this.#prefixes.some((prefix) =>
-      [...other.#keys.values(), ...other.#prefixes].some((touch) =>
-        touch.key.startsWith(prefix.key) && !commute(touch, prefix)
-      )
-    );
   }
 }
 
-function commute(one: Touch, other: Touch): boolean {
-  return one.kind !== undefined && one.kind === other.kind;
+function conflict(one: Touch, other: Touch): boolean {
+  if (one.kind !== undefined && one.kind === other.kind) return false;
+  return covers(one, other) || covers(other, one);
+}
+
+function covers({ key, isPrefix }: Touch, other: Touch): boolean {
+  return isPrefix ? other.key.startsWith(key) : other.key === key;
 }
 
 /** The operations that use keys, in a request or in a transaction, with their kinds of use. */

@@ -3,6 +3,7 @@
 
 import { NOOP_DNS_TRACKER } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
+import { sharesWorkBetweenRequests } from "../time/timers.ts";
 import { idleSocketCloser } from "./idle_sockets.ts";
 import type { FetchPool, Network } from "./network.ts";
 import { failingSocket } from "./tcp_web_socket.ts";
@@ -21,9 +22,7 @@ export function createWebNetwork(): Network {
 }
 
 function webSocketOpener(): OpenSocket | false {
-  if (typeof WebSocket === "undefined") return false;
-  // In workerd, a socket belongs to the request that has opened it.
-  if (globalThis.navigator?.userAgent === "Cloudflare-Workers") return false;
+  if (typeof WebSocket === "undefined" || !sharesWorkBetweenRequests()) return false;
   const keep = idleSocketCloser();
   // A page has no process that a socket would keep alive.
   if ((globalThis as { readonly process?: object }).process === undefined) {

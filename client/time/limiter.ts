@@ -1,7 +1,7 @@
-// Runs a limited number of calls at a time, in the order of their arrival.
+// Runs a limited number of calls at a time. Those of one caller run in the order of their arrival.
 
 import { appendCause, KvError } from "../kv_error.ts";
-import { LinkedList } from "../linked_list.ts";
+import { FairQueue } from "./fair_queue.ts";
 import { onAbort } from "./request_scope.ts";
 import type { Timers } from "./timers.ts";
 
@@ -13,17 +13,23 @@ interface LimiterOptions {
   readonly holdMsMax?: number;
   /** Returns the reason why the running calls are stuck, if known, for the message of a timeout. */
   readonly waitReason?: () => Error | undefined;
-  /**
-   * A second limiter that calls must pass after this one. Its successes restart the timeouts of the
-   * calls that wait here.
-   */
-  readonly next?: Limiter | undefined;
 }
 
 /** The timeout and abort signal that limit a call's wait for a slot. */
 interface WaitOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
+  /** Identifies one of several callers, which take turns. */
+  readonly caller?: object | undefined;
+}
+
+/** Returns the error of a call whose time has ended before it could be sent. */
+export function earlierCallsTimeoutError(timeoutMs: number, cause: Error | undefined): KvError {
+  const error = new KvError(
+    `Gave up after ${Math.round(timeoutMs)} ms: Earlier requests are still waiting for responses`,
+    { code: "timeout", retryable: true, outcome: "not_applied" },
+  );
+  return appendCause(error, cause);
 }
 
 /**
@@ -38,7 +44,7 @@ export class Limiter {
   #starting = 0;
   #successMs = -Infinity;
   /** For each waiting call, the function that gives it a slot. */
-  readonly #waiting = new LinkedList<() => void>();
+  readonly #waiting = new FairQueue<() => void>();
 
   constructor(options: LimiterOptions) {
     this.#options = options;
@@ -49,30 +55,15 @@ export class Limiter {
     return this.#running === 0;
   }
 
-  /** Returns the time that is left to a call which arrived at `arrivalMs` and has waited here since. */
-  leftMs(arrivalMs: number, timeoutMs: number): number {
-    return Math.max(arrivalMs, this.#successMs) + timeoutMs - this.#options.timers.nowMs();
-  }
-
-  /** Returns the error of a call whose time has ended while it waited for earlier ones. */
-  timeoutError(timeoutMs: number): KvError {
-    const error = new KvError(
-      `Gave up after ${timeoutMs} ms: Earlier requests are still waiting for responses`,
-      { code: "timeout", retryable: true, outcome: "not_applied" },
-    );
-    return appendCause(error, this.#options.waitReason?.());
-  }
-
   /**
-   * Waits for a free slot, and runs the work with the time that it has left. The work can `leave` its
-   * slot early.
+   * Waits for a free slot, and runs the work with the time that it has left.
    *
    * @throws {KvError} `timeout` if its time ends first
    * @throws The signal's reason
    */
   async run<T>(
     wait: WaitOptions,
-    work: (timeoutMs: number, leave: () => void) => Promise<T>,
+    work: (timeoutMs: number) => Promise<T>,
   ): Promise<T> {
     const { timers, slots, holdMsMax = Infinity } = this.#options;
     let { timeoutMs } = wait;
@@ -89,8 +80,8 @@ export class Limiter {
     };
     const cancel = timers.after(holdMsMax, leave);
     try {
-      if (isFull && timeoutMs <= 0) throw this.timeoutError(wait.timeoutMs);
-      const result = await work(timeoutMs, leave);
+      if (isFull && timeoutMs <= 0) throw this.#timeoutError(wait.timeoutMs);
+      const result = await work(timeoutMs);
       this.#successMs = timers.nowMs();
       return result;
     } finally {
@@ -108,24 +99,24 @@ export class Limiter {
     return timeoutMs;
   }
 
-  #waitForSlot({ timeoutMs, signal }: WaitOptions): Promise<number> {
+  #waitForSlot({ timeoutMs, signal, caller }: WaitOptions): Promise<number> {
     signal?.throwIfAborted();
-    const { timers, next = this } = this.#options;
+    const { timers } = this.#options;
     const arrivalMs = timers.nowMs();
-    const leftMs = () => next.leftMs(arrivalMs, timeoutMs);
+    const leftMs = () => Math.max(arrivalMs, this.#successMs) + timeoutMs - timers.nowMs();
     return new Promise((resolve, reject) => {
       const end = (settle: () => void) => {
-        this.#waiting.delete(place);
+        this.#waiting.delete(place, caller);
         cancel();
         unlisten?.();
         settle();
       };
       const check = () => {
         if (leftMs() > 0) cancel = timers.after(leftMs(), check);
-        else end(() => reject(this.timeoutError(timeoutMs)));
+        else end(() => reject(this.#timeoutError(timeoutMs)));
       };
       const admit = () => end(() => resolve(this.#start(Math.ceil(leftMs()))));
-      const place = this.#waiting.add(admit);
+      const place = this.#waiting.add(admit, caller);
       const unlisten = signal && onAbort(signal, () => end(() => reject(signal.reason)));
       let cancel = timers.after(timeoutMs, check);
     });
@@ -134,6 +125,10 @@ export class Limiter {
   #passOn(): void {
     const { first } = this.#waiting;
     if (first === undefined) this.#running--;
-    else first.item();
+    else first();
+  }
+
+  #timeoutError(timeoutMs: number): KvError {
+    return earlierCallsTimeoutError(timeoutMs, this.#options.waitReason?.());
   }
 }

@@ -18,6 +18,14 @@ export function wallClockMsOf(timers: Timers): number {
   return timers.dateMs?.() ?? Date.now();
 }
 
+/**
+ * False in workerd, where a timer, a socket or a `fetch` ends with the incoming request that has started
+ * it. A call must then not wait for the work of another, which may never end.
+ */
+export function sharesWorkBetweenRequests(): boolean {
+  return globalThis.navigator?.userAgent !== "Cloudflare-Workers";
+}
+
 /** The clock and timers of the runtime. */
 export const systemTimers: Timers = {
   nowMs: () => performance.now(),

@@ -63,6 +63,22 @@ export interface Touch {
   readonly kind?: string | undefined;
 }
 
+/** How a write waits for its turn. */
+export interface WriteQueueing {
+  /** Returns the keys on which it must follow earlier writes. */
+  readonly touches: () => readonly Touch[];
+  /** Identifies one of several callers that share the client, and take turns. */
+  readonly caller?: object | undefined;
+  /** Whether it passes the writes that wait for room, as those of a queue's listener must. */
+  readonly isUrgent?: boolean | undefined;
+  /** Whether its timeout restarts whenever a write succeeds that it waits for. */
+  readonly isPatient?: boolean;
+  /** Set if the write only keeps the place of a request that this completes in its turn. */
+  readonly prepare?: (() => Promise<OperationRequest>) | undefined;
+  /** Set if a response may show that the write must be prepared and sent again. */
+  readonly mustRepeat?: ((response: object) => boolean) | undefined;
+}
+
 /** Which node a request should go to: the leader, or any node, as for stale reads. */
 export type NodePreference = "leader" | "any";
 
@@ -70,17 +86,8 @@ export type NodePreference = "leader" | "any";
 export interface Call<T> extends OperationRequest {
   readonly check: Check<T>;
   readonly prefer: NodePreference;
-  /** Set if a write only keeps the place of this one, which is not complete yet. */
-  readonly whole?: Promise<OperationRequest> | undefined;
-  /** Returns the keys of a write of KV Connect whose order it keeps. */
-  readonly touches?: (() => readonly Touch[]) | undefined;
-  /**
-   * Called when a write of KV Connect begins to wait for another. With it, the write's timeout restarts
-   * whenever such a write succeeds, as in a `Limiter`.
-   */
-  readonly onHeld?: (() => void) | undefined;
-  /** Whether a write passes those that wait for room in the session, as a listener's must. */
-  readonly isUrgent?: boolean | undefined;
+  /** Set for a write of KV Connect. That of a native one follows from its fields. */
+  readonly queueing?: WriteQueueing;
   /** Called with the successful response, and the endpoint that it came from. */
   readonly onServed?: (endpoint: string, response: unknown) => void;
 }

@@ -78,6 +78,7 @@ export const INVARIANT_NAMES = {
   keptFiles: "I106 a restore deletes no file",
   founding: "I107 no empty store begins beside backups",
   jobs: "I108 a repeating message runs until its end, never early, and not in a pause",
+  keyOrder: "I109 the writes of one handle to a key keep their order",
 } as const;
 
 /** The key of an invariant in {@linkcode INVARIANT_NAMES}. */

@@ -63,31 +63,33 @@ export function writeWithIdChanges(
   );
   // A later read of the queue must wait for this write.
   const outline = draft.ids.flatMap((change) => mutationsOf(change, undefined));
+  let conflicts = 0;
   return connection.write({
     checks: draft.checks,
     mutations: [...draft.mutations, ...outline],
     guardedKeys,
-    async run({ read, write }) {
-      const complete = await whole;
-      const changes = [...lastChangesOf(complete).values()];
-      for (let conflicts = 1;; conflicts++) {
-        const records = await readEach(read, guardedKeys);
-        const output = await write({
-          checks: [
-            ...complete.checks,
-            ...guardedKeys.map((key, at) => unchangedCheck(key, records[at])),
-          ],
-          mutations: [
-            ...complete.mutations,
-            ...changes.flatMap((change, at) => mutationsOf(change, records[at])),
-          ],
-        });
-        const isOwnCheckFailed = output.failedChecks?.some((at) => at < complete.checks.length);
-        if (output.status === STATUS.success || isOwnCheckFailed) return output;
-        if (conflicts === 1) continue;
+    async complete(read) {
+      if (conflicts > 1) {
         const pauseMs = backoffMs(Math.min(conflicts, BACKOFF_STEPS_MAX), connection.random());
         await sleepUnlessAborted(connection.timers, undefined, pauseMs);
       }
+      const write = await whole;
+      const records = await readEach(read, guardedKeys);
+      const changes = [...lastChangesOf(write).values()];
+      return {
+        checks: [
+          ...write.checks,
+          ...guardedKeys.map((key, at) => unchangedCheck(key, records[at])),
+        ],
+        mutations: [
+          ...write.mutations,
+          ...changes.flatMap((change, at) => mutationsOf(change, records[at])),
+        ],
+      };
+    },
+    mustRepeat({ status, failedChecks }) {
+      conflicts++;
+      return status !== STATUS.success && !failedChecks?.some((at) => at < draft.checks.length);
     },
   });
 }

@@ -7,6 +7,7 @@ import { ACCESS_CONTROL_WORKLOAD } from "./access.ts";
 import { COUNTERS_WORKLOAD } from "./counters.ts";
 import { DENO_KV_WORKLOAD } from "./deno_kv.ts";
 import { EXPIRY_WORKLOAD } from "./expiry.ts";
+import { KEY_ORDER_WORKLOAD } from "./key_order.ts";
 import { LEASES_WORKLOAD } from "./leases.ts";
 import { LOCKS_WORKLOAD, LOST_LOCKS_WORKLOAD } from "./locks.ts";
 import { UNIQUE_NUMBERS_WORKLOAD } from "./numbers.ts";
@@ -45,4 +46,5 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "schedules": SCHEDULES_WORKLOAD,
   "prefix-watches": PREFIX_WATCHES_WORKLOAD,
   "repeating-jobs": REPEATING_JOBS_WORKLOAD,
+  "key-order": KEY_ORDER_WORKLOAD,
 };

@@ -16,7 +16,7 @@ Deno.test(
     const [timesMs] = await link.network.time.run(
       Promise.all([Promise.all(read(100, {})), Promise.all(others)]),
     );
-    assertGreater(Math.min(...timesMs), 10_000, "all of them waited for longer than their timeout");
+    assertGreater(Math.max(...timesMs), 10_000, "the last waited for longer than its timeout");
   },
 );
 

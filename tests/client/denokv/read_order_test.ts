@@ -12,6 +12,7 @@ import { writtenRangeOf } from "../../../client/denokv/key_range.ts";
 import { PendingRanges } from "../../../client/denokv/pending_ranges.ts";
 import { Members } from "../../server/embed/member/members.ts";
 import { type Intercept, refusal } from "../../support/client/intercepted_client.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
 import { type TransportTest, variantsOf } from "./transports.ts";
 
@@ -109,7 +110,7 @@ Deno.test("PendingRanges makes a read wait for the same writes as a scan of all 
     fc.record({ ended: fc.nat(5) }),
   );
   await fc.assert(fc.property(fc.array(step, { size: "medium" }), async (steps) => {
-    const pending = new PendingRanges();
+    const pending = new PendingRanges(new VirtualTime());
     const writes: { start: string; end: string; finish: () => void; hasEnded: boolean }[] = [];
     const reads: { needed: typeof writes; hasEnded: boolean }[] = [];
     for (const each of steps) {

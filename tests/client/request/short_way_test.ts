@@ -64,7 +64,8 @@ Deno.test("the writes of a silent socket share one timer, and are repeated in th
   assertLess(time.pending, 20);
   await time.run(Promise.all(writes));
   const keys = sent.flatMap(({ op, idempotencyKey }) => op === "put" ? [idempotencyKey] : []);
-  assertEquals(keys.slice(50), keys.slice(0, 50));
+  assertEquals(keys.slice(50).map((key) => `${key}`.split(";")[0]), keys.slice(0, 50));
+  assertEquals(keys.slice(50, 53), ["s1/3", "s1/4;after=3", "s1/5;after=4,3"]);
   await time.run(kv.close());
 });
 

@@ -10,7 +10,7 @@ import type { DirectResponse } from "@raftkv/core/api";
 import type { DenoKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import type { RunningNode, StoreNode } from "@raftkv/server";
-import { SESSION_WINDOW } from "../../../client/request/write_session.ts";
+import { SESSION_WINDOW } from "../../../client/request/write_queue.ts";
 import { systemTimers } from "../../../client/time/timers.ts";
 import { OwnNode } from "../../../server/embed/in_process_transport.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";

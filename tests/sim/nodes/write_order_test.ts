@@ -1,6 +1,6 @@
 // Writes of one handle to the same key, through a follower of a cluster.
 
-import { assertEquals, assertLess } from "@std/assert";
+import { assertEquals, assertLess, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
@@ -11,7 +11,7 @@ const ROUND_TRIP_MS = 20;
 
 for (const transport of ["HTTP", "WebSocket"] as const) {
   Deno.test(
-    `over ${transport}, writes of one key keep their order at any size, and others share their round trips`,
+    `over ${transport}, writes of one key keep their order at any size, and share their round trips`,
     heavy,
     () =>
       withThreeNodes(async (site, { operator }) => {
@@ -38,7 +38,8 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
           () => kv.increment("sum"),
           () => database.atomic().sum(["sum"], 1n).commit(),
           () => database.enqueue("job"),
-          ...transport === "WebSocket" ? [() => writers[0]!(""), () => writers[1]!("")] : [],
+          () => writers[0]!(""),
+          () => writers[1]!(""),
         ];
         for (const write of together) {
           const startMs = options.timers!.nowMs();
@@ -50,7 +51,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
 }
 
 Deno.test(
-  "a burst on one key over HTTP holds back no other key, and that of Deno KV outlasts its timeout",
+  "a burst on one key over HTTP takes no longer than one on different keys",
   heavy,
   () =>
     withThreeNodes(async (site, { operator }) => {
@@ -63,13 +64,120 @@ Deno.test(
         (key: string, value: number) => database.set([key], value),
       ];
       for (const write of stores) {
-        await write("other", 0);
-        const startMs = options.timers!.nowMs();
-        const burst = Promise.all(Array.from({ length: 150 }, (_, at) => write("hot", at)));
-        await write("other", 1);
-        assertLess(options.timers!.nowMs() - startMs, 10 * ROUND_TRIP_MS);
-        await burst;
+        const timeOf = async (keyOf: (at: number) => string) => {
+          const startMs = site.world.nowMs;
+          await Promise.all(Array.from({ length: 150 }, (_, at) => write(keyOf(at), at)));
+          return site.world.nowMs - startMs;
+        };
+        const differentMs = await timeOf((at) => `${at}`);
+        assertLess(await timeOf(() => "hot"), differentMs + ROUND_TRIP_MS);
       }
       assertEquals([(await kv.get("hot"))!.value, (await database.get(["hot"])).value], [149, 149]);
     }, { latencyMs: ROUND_TRIP_MS / 2 }),
+);
+
+for (const transport of ["HTTP", "WebSocket"] as const) {
+  Deno.test(
+    `over ${transport}, a burst on one key keeps its order while the leader loses power`,
+    heavy,
+    () =>
+      withThreeNodes(async (site, { operator }) => {
+        const urls = [...site.members].map(({ url }) => url);
+        const kv = connect(
+          connectOptionsOf({ ...operator.programFor(urls), timeoutMs: 60_000 }, transport),
+        );
+        await kv.put("hot", -1);
+        const burst = Promise.all(Array.from({ length: 150 }, (_, at) => kv.put("hot", at)));
+        await site.world.sleep(2 * ROUND_TRIP_MS);
+        site.leader!.run!.process.kill({ isPowerCut: true });
+        const versions = (await burst).map(({ version }) => version - 2);
+        assertEquals(versions, [...versions.keys()]);
+      }, { latencyMs: ROUND_TRIP_MS / 2 }),
+  );
+}
+
+Deno.test(
+  "behind a load balancer, the writes of one key keep their order at different nodes",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const urls = [...site.members].map(({ url }) => url);
+      const options = connectOptionsOf({ ...operator.programFor([urls[0]!]), timeoutMs: 60_000 });
+      let count = 0;
+      const fetch: typeof options.fetch = (url, init) =>
+        options.fetch!(url.replace(urls[0]!, urls[count++ % urls.length]!), init);
+      const kv = connect({ ...options, fetch, fetchOnce: fetch });
+      const burst = await Promise.all(Array.from({ length: 100 }, (_, at) => kv.put("hot", at)));
+      assertEquals(burst.map(({ version }) => version - 1), [...burst.keys()]);
+      assertLess(count, 110, "hardly a write is sent twice");
+    }),
+);
+
+Deno.test(
+  "a write that never arrives delays the next one to its key by little more than a second",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const options = connectOptionsOf({
+        ...operator.programFor([site.leader!.url]),
+        timeoutMs: 60_000,
+      });
+      const fetch: typeof options.fetch = (url, init) =>
+        `${init.body}`.includes("lost")
+          ? new Promise((_, reject) => init.signal!.onabort = () => reject(init.signal!.reason))
+          : options.fetch!(url, init);
+      const kv = connect({ ...options, fetch, fetchOnce: fetch });
+      await kv.put("hot", "first");
+      const startMs = site.world.nowMs;
+      await Promise.all([
+        assertRejects(() => kv.put("hot", "lost", { timeoutMs: 100 })),
+        kv.put("hot", "last"),
+      ]);
+      assertLess(site.world.nowMs - startMs, 1_200);
+      assertEquals((await kv.get("hot"))!.value, "last");
+    }),
+);
+
+Deno.test(
+  "messages with one id outlast their timeout in order, and hold back no other write",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const program = { ...operator.programFor([site.leader!.url]), timeoutMs: 25 * ROUND_TRIP_MS };
+      const database = await openKv(connectOptionsOf(program, "WebSocket"));
+      await database.enqueue("first", { messageId: "id" });
+      const startMs = site.world.nowMs;
+      const burst = Promise.all(
+        Array.from({ length: 80 }, (_, at) => database.enqueue(at, { messageId: "id" })),
+      );
+      await database.set(["other"], 1);
+      assertLess(site.world.nowMs - startMs, 5 * ROUND_TRIP_MS);
+      const stamps = (await burst).map(({ versionstamp }) => versionstamp);
+      assertEquals(stamps, stamps.toSorted());
+    }, { latencyMs: ROUND_TRIP_MS / 2 }),
+);
+
+Deno.test(
+  "a read behind a stuck write times out, although other writes succeed",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const options = connectOptionsOf({
+        ...operator.programFor([site.leader!.url]),
+        timeoutMs: 2_000,
+      });
+      const fetch: typeof options.fetch = (url, init) =>
+        init.body instanceof Uint8Array && new TextDecoder().decode(init.body).includes("lost")
+          ? new Promise((_, reject) => init.signal!.onabort = () => reject(init.signal!.reason))
+          : options.fetch!(url, init);
+      const database = await openKv({ ...options, fetch, fetchOnce: fetch });
+      const startMs = site.world.nowMs;
+      const calls = Promise.allSettled([database.set(["a"], "lost"), database.get(["a"])]);
+      for (let count = 0; count < 15; count++) {
+        await database.set(["b"], count);
+        await site.world.sleep(100);
+      }
+      assertEquals((await calls).map(({ status }) => status), ["rejected", "rejected"]);
+      assertLess(site.world.nowMs - startMs, 2_100);
+    }),
 );

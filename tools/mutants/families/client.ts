@@ -83,7 +83,7 @@ export const CLIENT: readonly Mutant[] = [
     row: "C6",
     bug: "a watch that a node takes late leaves out what its client has written",
     file: "client/request/requester.ts",
-    anchor: "      for (const watch of this.#holds) watch.startFrom(this.#revision + 1);\n",
+    anchor: "        watch.startFrom(this.#revision + 1);\n",
     replacement: "",
     killer: {
       harness: "test",
@@ -178,9 +178,9 @@ export const CLIENT: readonly Mutant[] = [
   {
     row: "own 685",
     bug: "a write overtakes an earlier one to its key on another connection",
-    file: "client/request/write_session.ts",
-    anchor: "write.keys.conflictsWith(earlier.keys)",
-    replacement: "write.keys.conflictsWith(earlier.keys) && false",
+    file: "client/request/write_queue.ts",
+    anchor: "(write.after ??= new Set()).add(sequence);",
+    replacement: "",
     killer: namedTest(
       "sim/nodes/write_order_test.ts",
       "writes of one key keep their order",
@@ -238,18 +238,18 @@ export const CLIENT: readonly Mutant[] = [
   {
     row: "own 691",
     bug: "a listener's writes wait for room behind a burst",
-    file: "client/request/write_session.ts",
-    anchor: "write.isUrgent ? this.#urgent : queue",
-    replacement: "queue",
+    file: "client/request/write_queue.ts",
+    anchor: "write.queueing.isUrgent ? this.#urgent : usual",
+    replacement: "usual",
     killer: namedTest("sim/nodes/deno_kv_backlog_test.ts", "while many sums go at once"),
   },
   {
     row: "own 692",
-    bug: "a write that waits for its key keeps its slot of the limiter",
-    file: "client/request/write_session.ts",
-    anchor: "if (write.link === null) write.onHeld?.();",
-    replacement: "",
-    killer: namedTest("sim/nodes/write_order_test.ts", "a burst on one key over HTTP"),
+    bug: "a write that waits for its key keeps its room",
+    file: "client/request/write_queue.ts",
+    anchor: "    this.leaveRoom(write);\n    // A patient",
+    replacement: "    // A patient",
+    killer: namedTest("sim/nodes/write_order_test.ts", "messages with one id outlast"),
   },
 ];
 

@@ -210,6 +210,14 @@ export const WORKLOADS: readonly Mutant[] = [
     killer: nodeSeeds(["I108"], { ...THREE, only: ["repeating-jobs"] }),
   },
   {
+    row: "own 710",
+    bug: "a node does not wait for the earlier writes that a write names",
+    file: "server/service/requests/session_order.ts",
+    anchor: "if (missing.length === 0) return write.start(",
+    replacement: "if (missing.length >= 0) return write.start(",
+    killer: nodeSeeds(["I109"], { ...THREE, only: ["key-order"] }),
+  },
+  {
     row: "own 656",
     bug: "the delayed messages of a named queue go to another one",
     file: "client/denokv/queue/queue.ts",
