@@ -83,7 +83,7 @@ async function upgradeAndDowngradeWithTls(main: string): Promise<void> {
   await using cluster = await Cluster.start([
     ...holding(LAST_RELEASE_CLUSTER_VERSION),
     ...["--tls-mode", "required", "--secret-file", files.write("secret", secret)],
-  ], { main, hasTls: true, credentials });
+  ], { main, hasTls: true, credentials, runtimeFlagsOf: () => ["--allow-all"] });
   await using writers = await startWriters(cluster, main, credentials);
   for (const release of [NODE_MAIN, main]) {
     for (const node of cluster.nodes) {
