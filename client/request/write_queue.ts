@@ -15,7 +15,6 @@ import type { Link } from "../connection/link.ts";
 import { LinkedList } from "../linked_list.ts";
 import { FairQueue } from "../time/fair_queue.ts";
 import { type Timers, wallClockMsOf } from "../time/timers.ts";
-import { CallTable } from "./call_table.ts";
 import { KeyIndex } from "./touched_keys.ts";
 import type { OpenedSession, SessionInUse, WriteRecord } from "./write_record.ts";
 
@@ -48,8 +47,6 @@ interface WriteQueueContext {
  * Its methods throw the error of a timeout or the caller's reason when the write must end.
  */
 export class WriteQueue {
-  /** The table of the calls that use this queue. */
-  readonly table: CallTable;
   /** The number of writes that were added and not deleted. */
   size = 0;
   readonly #context: WriteQueueContext;
@@ -68,7 +65,6 @@ export class WriteQueue {
   constructor(context: WriteQueueContext) {
     const { timers } = context;
     this.#context = context;
-    this.table = new CallTable(timers);
     this.#use = new SessionIdleTracker({
       nowMs: () => timers.nowMs(),
       dateMs: () => wallClockMsOf(timers),

@@ -1,4 +1,4 @@
-// Runs a limited number of calls at a time. Those of one caller run in the order of their arrival.
+// Runs a limited number of calls at a time. Those of one caller get their slots in the order of their arrival.
 
 import { appendCause, KvError } from "../kv_error.ts";
 import { FairQueue } from "./fair_queue.ts";
@@ -40,8 +40,6 @@ export function earlierCallsTimeoutError(timeoutMs: number, cause: Error | undef
 export class Limiter {
   readonly #options: LimiterOptions;
   #running = 0;
-  /** The number of calls that have a slot, but begin their work only in a later microtask. */
-  #starting = 0;
   #successMs = -Infinity;
   /** For each waiting call, the function that gives it a slot. */
   readonly #waiting = new FairQueue<() => void>();
@@ -61,18 +59,11 @@ export class Limiter {
    * @throws {KvError} `timeout` if its time ends first
    * @throws The signal's reason
    */
-  async run<T>(
-    wait: WaitOptions,
-    work: (timeoutMs: number) => Promise<T>,
-  ): Promise<T> {
+  async run<T>(wait: WaitOptions, work: (timeoutMs: number) => Promise<T>): Promise<T> {
     const { timers, slots, holdMsMax = Infinity } = this.#options;
-    let { timeoutMs } = wait;
     const isFull = this.#running >= slots;
     if (!isFull) this.#running++;
-    if (isFull || this.#starting > 0) {
-      timeoutMs = await (isFull ? this.#waitForSlot(wait) : this.#start(timeoutMs));
-      this.#starting--;
-    }
+    const timeoutMs = isFull ? await this.#waitForSlot(wait) : wait.timeoutMs;
     let hasSlot = true;
     const leave = () => {
       if (hasSlot) this.#passOn();
@@ -88,15 +79,6 @@ export class Limiter {
       cancel();
       leave();
     }
-  }
-
-  /**
-   * Counts a call that will begin in a later microtask, so that no later call overtakes it. Returns
-   * `timeoutMs`.
-   */
-  #start(timeoutMs: number): number {
-    this.#starting++;
-    return timeoutMs;
   }
 
   #waitForSlot({ timeoutMs, signal, caller }: WaitOptions): Promise<number> {
@@ -115,7 +97,7 @@ export class Limiter {
         if (leftMs() > 0) cancel = timers.after(leftMs(), check);
         else end(() => reject(this.#timeoutError(timeoutMs)));
       };
-      const admit = () => end(() => resolve(this.#start(Math.ceil(leftMs()))));
+      const admit = () => end(() => resolve(Math.ceil(leftMs())));
       const place = this.#waiting.add(admit, caller);
       const unlisten = signal && onAbort(signal, () => end(() => reject(signal.reason)));
       let cancel = timers.after(timeoutMs, check);

@@ -34,20 +34,6 @@ Deno.test("a call in a stalled queue rejects at its timeout, or when its signal 
   assertEquals(limiter.isIdle, true);
 });
 
-Deno.test("a new call does not begin before one that has just been given a slot", async () => {
-  // The new call arrives in each of the microtasks in which the running calls end.
-  for (let microtasks = 0; microtasks < 6; microtasks++) {
-    const limiter = new Limiter({ timers: new VirtualTime(), slots: 2 });
-    const begun: string[] = [];
-    const run = (name: string) =>
-      limiter.run({ timeoutMs: 100 }, () => Promise.resolve(begun.push(name)));
-    const calls = ["first", "second", "waiting"].map(run);
-    for (let count = 0; count < microtasks; count++) await Promise.resolve();
-    await Promise.all([...calls, run("new")]);
-    assertEquals(begun, ["first", "second", "waiting", "new"]);
-  }
-});
-
 Deno.test("a call that gets its slot only as its time ends is not begun", async () => {
   const time = new VirtualTime();
   const limiter = new Limiter({ timers: time, slots: 1 });

@@ -2,6 +2,7 @@
 
 import { assertEquals, assertLess, assertRejects } from "@std/assert";
 import type { Link } from "../../../client/connection/link.ts";
+import { CallTable } from "../../../client/request/call_table.ts";
 import { touchesOf } from "../../../client/request/touched_keys.ts";
 import {
   IN_FLIGHT_WRITE_LENGTH_MAX,
@@ -27,6 +28,7 @@ class Stage {
   failsToOpen = false;
   heldUntilMs = -Infinity;
   mayNameEarlier = true;
+  readonly #table = new CallTable(this.time);
   readonly queue = new WriteQueue({
     timers: this.time,
     heldUntilMs: () => this.heldUntilMs,
@@ -45,7 +47,7 @@ class Stage {
   async take(options: WriteOptions = {}): Promise<WriteRecord> {
     const { timeoutMs = 9_000, length = 0, signal, link = null, ...queueing } = options;
     const { queue } = this;
-    const write = new WriteRecord(queue.table, timeoutMs, [signal]);
+    const write = new WriteRecord(this.#table, timeoutMs, [signal]);
     Object.assign(write, { length, queueing: { touches: () => [], ...queueing } });
     queue.add(write);
     try {
