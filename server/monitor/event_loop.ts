@@ -6,7 +6,7 @@
 
 import type { DiskOperations } from "../flow/disk_operations.ts";
 import type { Clock, Timer } from "../host/host.ts";
-import { Histogram } from "./prometheus.ts";
+import { Histogram, type HistogramTotals } from "./prometheus.ts";
 
 /** The interval of the second timer. It grows with the age of the batch, in case the disk hangs. */
 const PROBE_INTERVAL_MS = { min: 20, max: 500 };
@@ -21,8 +21,9 @@ const USUAL_DELAY_MS_MAX = 5;
  */
 const EXPLAINED_TO_DELAY_RATIO = 1.25;
 
-/** When a timer is due, and for how long writes had blocked the thread when it was set. */
+/** When a timer was set and is due, and for how long writes had blocked the thread by the first. */
 interface Deadline {
+  readonly setMs: number;
   readonly atMs: number;
   readonly blockedMs: number;
 }
@@ -35,11 +36,20 @@ export class EventLoopMonitor {
   #batch: { readonly startMs: number; delayMsMax: number } | null = null;
   #probe: { readonly timer: Timer; readonly due: Deadline } | null = null;
   #explainedSyncMs = 0;
+  readonly #weighted = { count: 0, sumMs: 0 };
   #isStopped = false;
 
   constructor(clock: Clock, disk: Pick<DiskOperations, "blockedMs">) {
     this.#clock = clock;
     this.#disk = disk;
+  }
+
+  /**
+   * The delays so far, each counted once for every millisecond that its timer ran. Many timers ring
+   * between two pauses, and one at the end of each, so a plain mean would hide the pauses.
+   */
+  get weightedDelays(): HistogramTotals {
+    return { ...this.#weighted };
   }
 
   /** The total time of the batches so far that is owed to the event loop, and not to the disk. */
@@ -51,7 +61,7 @@ export class EventLoopMonitor {
   setTimerAt(atMs: number, ring: () => void): Timer {
     const nowMs = this.#clock.nowMs();
     const delayMs = Math.max(0, atMs - nowMs);
-    const due = this.#deadlineAt(nowMs + delayMs);
+    const due = this.#deadlineOf(nowMs, delayMs);
     return this.#clock.setTimer(delayMs, () => {
       this.#record(due, this.#clock.nowMs());
       ring();
@@ -91,7 +101,7 @@ export class EventLoopMonitor {
     const { min, max } = PROBE_INTERVAL_MS;
     const grownMs = (nowMs - this.#batch.startMs) / BATCH_AGE_TO_INTERVAL_RATIO;
     const intervalMs = Math.min(max, Math.max(min, grownMs));
-    const due = this.#deadlineAt(nowMs + intervalMs);
+    const due = this.#deadlineOf(nowMs, intervalMs);
     const timer = this.#clock.setTimer(intervalMs, () => {
       const rungMs = this.#clock.nowMs();
       this.#probe = null;
@@ -102,8 +112,8 @@ export class EventLoopMonitor {
     this.#probe = { timer, due };
   }
 
-  #deadlineAt(atMs: number): Deadline {
-    return { atMs, blockedMs: this.#disk.blockedMs };
+  #deadlineOf(setMs: number, delayMs: number): Deadline {
+    return { setMs, atMs: setMs + delayMs, blockedMs: this.#disk.blockedMs };
   }
 
   /** A write that blocks the thread delays the timers too, but that is the fault of the disk. */
@@ -114,6 +124,9 @@ export class EventLoopMonitor {
   #record(due: Deadline, nowMs: number): void {
     const delayMs = this.#delayMsOf(due, nowMs);
     this.delays.observe(delayMs);
+    const weight = due.atMs - due.setMs + delayMs;
+    this.#weighted.count += weight;
+    this.#weighted.sumMs += weight * delayMs;
     const batch = this.#batch;
     if (batch === null) return;
     // The time before the batch began has not delayed it.

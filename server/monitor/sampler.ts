@@ -20,7 +20,7 @@ const UNSAMPLED_ROUTES_PATTERN =
 interface SampledMetricSources {
   readonly routes: readonly RouteMonitor[];
   readonly fsync: Histogram;
-  readonly eventLoop: Pick<EventLoopMonitor, "delays" | "explainedSyncMs">;
+  readonly eventLoop: Pick<EventLoopMonitor, "weightedDelays" | "explainedSyncMs">;
   readonly writes: number;
 }
 
@@ -64,7 +64,7 @@ export class Sampler {
     const last = this.#readings.at(-1);
     const fsyncs = { count, sumMs: sumMs - eventLoop.explainedSyncMs };
     const fsyncMs = meanDurationMsBetween(last?.fsyncs ?? fsyncs, fsyncs);
-    const delays = eventLoop.delays.total;
+    const delays = eventLoop.weightedDelays;
     const delayMs = meanDurationMsBetween(last?.delays ?? delays, delays);
     this.#readings = [
       ...this.#readings.filter(({ atMs }) => atMs >= nowMs - SAMPLE_RETENTION_MS),

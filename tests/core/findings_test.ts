@@ -15,6 +15,7 @@ const HOST = {
   shortOfRoom: false,
   lacks: [],
   syncMs: 100,
+  eventLoopDelayMs: 50,
   retention: { ageMsMax: DAY_MS, revisionsMax: 1_000, bytesMax: MIB },
   process: { residentBytes: 900, residentBytesMax: 1_000, heapBytes: 80, heapBytesMax: 100 },
   certificate: { subject: "CN=ca", expiresMs: 130 * DAY_MS },
@@ -95,6 +96,7 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [{ nodes: [FULL_N1] }, /^disk critical The disk of n1.* outside its data/],
   [withHost({ shortOfRoom: true }), /^disk critical The disk of n2/],
   [withHost({ syncMs: 101 }), /^sync warning .* 101 ms/],
+  [withHost({ eventLoopDelayMs: 51 }), /^processor warning .* n2 is busy: .* 51 ms late/],
   [withHost({ isReachable: true }), /^backup warning No member writes.* the option backupDir/],
   [withBackup(2 * DAY_MS + 1), /^backup critical The newest backup is 2 d old/],
   [
@@ -142,6 +144,17 @@ Deno.test("findingsOf reports nothing for a healthy cluster, even from an earlie
   assertEquals(findingsOf(SOUND), []);
   const { memory: _memory, ...earlier } = SOUND;
   assertEquals(findingsOf({ ...earlier, nodes: [{ id: "n1", url: "", reachable: true }] }), []);
+});
+
+Deno.test("a late target is put down to a busy processor only while that explains the lag", () => {
+  const remedyOf = (behindMs: number, failure?: string) => {
+    const bucket = { ...BUCKET, behindMs, ...failure && { failure } };
+    const status = { ...SOUND, ...withBackup(0), ...withHost({ eventLoopDelayMs: 2_000, bucket }) };
+    return findingsOf(status).find(({ kind }) => kind === "backup")!.remedy;
+  };
+  assertMatch(remedyOf(31_000), /give n2 more CPU time/);
+  assertMatch(remedyOf(33_000), /network/);
+  assertMatch(remedyOf(31_000, "HTTP 403"), /credentials/);
 });
 
 Deno.test("a target that is idle, or as late as a slow upload, gives no finding", () => {

@@ -66,6 +66,16 @@ Deno.test("a write that blocks the thread counts against the disk, and not as a 
   assertEquals([monitor.explainedSyncMs, monitor.delays.total], [0, { count: 1, sumMs: 0 }]);
 });
 
+Deno.test("punctual timers between two pauses count only for the time that they cover", () => {
+  const { monitor, ringAt } = monitored();
+  for (const atMs of [20, 40, 60, 80, 100]) {
+    monitor.setTimerAt(atMs, () => {});
+    ringAt(atMs < 100 ? atMs : 500);
+  }
+  const { count, sumMs } = monitor.weightedDelays;
+  assertEquals([count, sumMs / count], [500, 336]);
+});
+
 Deno.test("a timer that rings early, as a fake one does, has no delay", () => {
   const { monitor, ringAt } = monitored();
   monitor.setTimerAt(500, () => {});
