@@ -1,13 +1,15 @@
 // The methods of the client about tokens, roles and the audit.
 
-import type {
-  AuthAnswer,
-  AuthSettings,
-  LastChangeAnswer,
-  NewTokenAnswer,
-  RoleBody,
-  RoleJson,
-  TokenJson,
+import {
+  asyncMethods,
+  type AuthAnswer,
+  type AuthSettings,
+  type LastChangeAnswer,
+  type NewTokenAnswer,
+  refuseSurplus,
+  type RoleBody,
+  type RoleJson,
+  type TokenJson,
 } from "@raftkv/core/api";
 import { type Call, callOf } from "./wire/operation.ts";
 import type { Requester } from "./request/requester.ts";
@@ -172,7 +174,7 @@ export function createAuthMethods(requester: Requester): Auth {
     checkOptionNames(options, REQUEST_OPTIONS);
     return await requester.read(call, options);
   };
-  return {
+  return refuseSurplus<Auth>({
     status: (options) => read(callOf("auth", {}), options),
     configure: (settings, options) => change(callOf("configureAuth", settings), options),
     roles: async (options) => (await read(callOf("roles", {}), options)).roles,
@@ -192,5 +194,10 @@ export function createAuthMethods(requester: Requester): Auth {
     },
     revokeToken: (name, options) => change(callOf("revokeToken", { name }), options),
     lastChange: (key, options) => read(callOf("lastChange", { key }), options),
-  };
+  }, {
+    ...asyncMethods(1, "status", "roles", "tokens"),
+    ...asyncMethods(2, "configure", "deleteRole", "lastChange"),
+    ...asyncMethods(2, "createToken", "bindCertificate", "revokeToken"),
+    ...asyncMethods(3, "putRole"),
+  });
 }

@@ -2,11 +2,11 @@
 // ignored a misspelled `ifUnchanged` would be unconditional, and a list that ignored a misspelled
 // `prefix` would have all keys.
 
-import { typeNameOf } from "@raftkv/core/api";
+import { checkOptionsType, describeType } from "@raftkv/core/api";
 
 /**
  * The requirement on an option's value. A `selector` must be a string if it is present, since
- * an undefined one would select more keys. A `flag` must be a boolean or undefined, since the client
+ * an undefined one would select more keys, or the default queue. A `flag` must be a boolean or undefined, since the client
  * would take anything else for false. With `true`, the code that uses the value checks it.
  */
 type OptionKind = true | "selector" | "flag";
@@ -28,13 +28,8 @@ export function checkOptionNames(
   options: object | undefined,
   known: Readonly<Record<string, OptionKind>>,
 ): void {
-  // `isUrgent && { … }` gives no options, but `team && { prefix: team }` must not give all keys.
-  if (options === undefined || (!options && known.prefix === undefined)) return;
-  // An array or a promise would pass for an object without options.
-  const type = typeNameOf(options);
-  if (type !== "Object" && type !== "Module") {
-    throw new TypeError(`The options must be an object, not ${describeType(options)}`);
-  }
+  if (options === undefined) return;
+  checkOptionsType(options);
   if (Object.getPrototypeOf(options) !== Object.prototype) checkSelectorsAreOwn(options, known);
   for (const name in options) {
     if (known[name] === true) continue;
@@ -76,10 +71,4 @@ export function checkNoSurplusArgument(surplus: readonly unknown[]): void {
 export function checkString(name: string, value: unknown): string {
   if (typeof value === "string") return value;
   throw new TypeError(`The ${name} must be a string, not ${describeType(value)}`);
-}
-
-function describeType(value: unknown): string {
-  if (value === null || value === undefined) return `${value}`;
-  const type = typeNameOf(value).toLowerCase();
-  return `${/^[aeio]/.test(type) ? "an" : "a"} ${type}`;
 }

@@ -1,6 +1,13 @@
 // Keys under one prefix, whose values have one schema.
 
-import type { DeleteAnswer, Json, PutAnswer } from "@raftkv/core/api";
+import {
+  asyncMethods,
+  type DeleteAnswer,
+  type Json,
+  type PutAnswer,
+  refuseSurplus,
+  syncMethods,
+} from "@raftkv/core/api";
 import { checkOptionNames, type OptionNames } from "../option_names.ts";
 import { KeyPrefix } from "../wire/key_prefix.ts";
 import { attachRawValue, rawValueOf } from "../wire/raw_json.ts";
@@ -300,6 +307,13 @@ export class Collection<Input, Output> {
     return attachRawValue({ ...entry, key, value }, rawValueOf(entry));
   }
 }
+
+refuseSurplus(Collection.prototype, {
+  ...syncMethods(1, "list", "watch"),
+  ...asyncMethods(1, "mirror"),
+  ...asyncMethods(2, "get", "delete"),
+  ...asyncMethods(3, "put", "update"),
+});
 
 function withoutSelectors<Kind>(known: Readonly<Record<string, Kind>>): Record<string, Kind> {
   return Object.fromEntries(Object.entries(known).filter(([, kind]) => kind !== "selector"));

@@ -1,7 +1,8 @@
 // The methods of a database.
 
+import { asyncMethods, refuseSurplus, syncMethods } from "@raftkv/core/api";
 import { batchesOfStream, type BatchLimits } from "@raftkv/client/bulk";
-import { checkNoSurplusArgument, checkOptionNames, type OptionNames } from "@raftkv/client/direct";
+import { checkOptionNames, type OptionNames } from "@raftkv/client/direct";
 import type { ReadRange } from "@raftkv/core/kv-connect";
 import { isQueueName, QUEUE_ROOT_KEY_PART } from "@raftkv/core/queues";
 import { AtomicBuilder, COMMIT_VERSIONSTAMP } from "./atomic_builder.ts";
@@ -38,7 +39,13 @@ import { encodeKey } from "./key_codec.ts";
 import { parseSelector, rangeOf, type Selector } from "./key_range.ts";
 import { ListIterator } from "./list_iterator.ts";
 import { prefixWatchStream } from "./prefix_watch.ts";
-import { checkName, FAILED_OPTIONS, LISTEN_OPTIONS, QUEUE_OPTIONS } from "./queue/arguments.ts";
+import {
+  checkName,
+  FAILED_OPTIONS,
+  LISTEN_OPTIONS,
+  QUEUE_OPTIONS,
+  STATS_OPTIONS,
+} from "./queue/arguments.ts";
 import { Consumer } from "./queue/consumer.ts";
 import { QUEUE_RANGE, rangeOfEncodedKey, remove, spansQueue } from "./queue/layout.ts";
 import type { Queue } from "./queue/queue.ts";
@@ -135,8 +142,7 @@ export class ClusterKv implements DenoKv {
     return expireAtMs > 0 ? new Date(expireAtMs) : null;
   }
 
-  async deletePrefix(prefix: KvKey, ...surplus: never[]): Promise<void> {
-    checkNoSurplusArgument(surplus);
+  async deletePrefix(prefix: KvKey): Promise<void> {
     try {
       await this.atomic().deletePrefix(prefix).commit();
     } catch (error) {
@@ -205,7 +211,7 @@ export class ClusterKv implements DenoKv {
   }
 
   async queueStats(options: KvQueueOptions = {}): Promise<KvQueueStats> {
-    checkOptionNames(options, QUEUE_OPTIONS);
+    checkOptionNames(options, STATS_OPTIONS);
     return await this.#database.use((connection) =>
       readQueueStats(connection, this.#queueOf(options, isQueueName))
     );
@@ -225,7 +231,7 @@ export class ClusterKv implements DenoKv {
   }
 
   delayedMessages<T>(options: KvQueueOptions = {}): AsyncIterableIterator<KvDelayedMessage<T>> {
-    checkOptionNames(options, QUEUE_OPTIONS);
+    checkOptionNames(options, STATS_OPTIONS);
     return listDelayed(this.#database, this.#queueOf(options, isQueueName));
   }
 
@@ -282,6 +288,26 @@ export class ClusterKv implements DenoKv {
 }
 
 inheritFromDenoClass("Kv", ClusterKv);
+
+/** The methods that Deno has too, and that refuse only what its own refuse. */
+type DenoMethod =
+  | "get"
+  | "getMany"
+  | "set"
+  | "delete"
+  | "list"
+  | "watch"
+  | "atomic"
+  | "commitVersionstamp";
+
+refuseSurplus<Omit<DenoKv, DenoMethod>>(ClusterKv.prototype, {
+  ...syncMethods(1, "failedMessages", "delayedMessages"),
+  ...syncMethods(2, "keys", "watchPrefix"),
+  ...asyncMethods(1, "count", "expiresAt", "deletePrefix", "queueStats", "runSchedule"),
+  ...asyncMethods(1, "runDelayed", "discardDelayed", "pauseQueue", "resumeQueue"),
+  ...asyncMethods(2, "enqueue", "cancelMessage", "listenQueue"),
+  ...asyncMethods(4, "cron"),
+});
 
 function rangeOfKey(key: KvKey): ReadRange {
   return rangeOfEncodedKey(encodeKey(key));

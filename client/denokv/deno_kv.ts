@@ -113,6 +113,7 @@ export interface KvQueueOptions {
   /**
    * The name of the queue, with the rules of a database's name; the default queue if not given.
    * The methods that show or steer a queue also take `cron:NAME` for the runs of a schedule.
+   * Those that steer it, and `cancelMessage`, refuse an explicit `undefined`.
    */
   queue?: string | undefined;
 }

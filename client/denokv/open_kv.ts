@@ -1,7 +1,7 @@
 // Opens a database of a cluster.
 
 import type { ConnectOptions, TokenSource } from "@raftkv/client";
-import { checkNoSurplusArgument } from "@raftkv/client/direct";
+import { checkArguments } from "@raftkv/core/api";
 import { checkConnectOptions, checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";
 import { ClusterKv } from "./cluster_kv.ts";
 import { type ClientReference, Connection } from "./connection.ts";
@@ -23,15 +23,14 @@ export interface OpenKvOptions<Token extends TokenSource = string> extends Conne
  * @throws {TypeError} if an option is unknown, if an endpoint, the name of the database, the token or a
  *   certificate is wrong, or if the runtime is not based on V8
  */
-export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv>;
-export function openKv(options: OpenKvOptions<TokenSource>, ...surplus: never[]): Promise<DenoKv> {
+export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
   return new Promise((resolve) => {
     if (!Array.isArray(options?.endpoints)) {
       throw new TypeError('Cannot open the database: Expected { endpoints: ["http://…"] }');
     }
-    checkNoSurplusArgument(surplus);
+    checkArguments(arguments, 1);
     checkConnectOptions(options, { database: true });
-    const { database = "default" } = options;
+    const database = "database" in options ? options.database! : "default";
     resolve(openKvWithClient(database, () => {
       const client = new KvConnectClient(options);
       return { client, release: () => client.close() };

@@ -1,5 +1,6 @@
 // A lock or a leadership as its holder sees it.
 
+import { asyncMethods, refuseSurplus, syncMethods } from "@raftkv/core/api";
 import type { RequestOptions } from "../request_options.ts";
 import { type Compare, HAS_FULL_KEY, when } from "../txn/compare.ts";
 import { ClaimLostError } from "./claim_lost_error.ts";
@@ -129,3 +130,5 @@ export class Claim implements AsyncDisposable {
     return this.#hold.abandon();
   }
 }
+
+refuseSurplus(Claim.prototype, { ...syncMethods(0, "held"), ...asyncMethods(1, "release") });

@@ -1,5 +1,6 @@
 // A lease that is renewed in the background.
 
+import { asyncMethods, refuseSurplus } from "@raftkv/core/api";
 import { KeepAlive, type KeepAliveContext, type LeaseTerm } from "./keep_alive.ts";
 import { KvError } from "../kv_error.ts";
 import { REQUEST_OPTIONS, type RequestOptions } from "../request_options.ts";
@@ -82,3 +83,5 @@ export class Lease implements AsyncDisposable {
     }
   }
 }
+
+refuseSurplus(Lease.prototype, asyncMethods(1, "revoke"));

@@ -1,5 +1,6 @@
 // Keeps a key in the store for as long as a program runs.
 
+import { asyncMethods, refuseSurplus } from "@raftkv/core/api";
 import { checkKey, KvError } from "../kv_error.ts";
 import type { Kv } from "../kv.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
@@ -352,6 +353,8 @@ export class Registration implements AsyncDisposable {
     lease.end(registrationClosedError());
   }
 }
+
+refuseSurplus(Registration.prototype, asyncMethods(2, "set"));
 
 /** Whether an error is transient, so that a later round may succeed without anybody's intervention. */
 function isTransient(error: unknown): boolean {

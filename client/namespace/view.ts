@@ -3,6 +3,7 @@
 // The view translates the basic requests and the messages of watches. Lists, updates, mirrors,
 // registrations and collections run on top of those, as they do in the plain client.
 
+import { refuseSurplus } from "@raftkv/core/api";
 import type { ConnectedClient, Namespace } from "../client.ts";
 import { Collection } from "../collection/collection.ts";
 import { WatchBroken, type WatchOpener } from "../connection/watch_stream.ts";
@@ -22,8 +23,9 @@ import { Mirror } from "../watch/mirror.ts";
 import { watch } from "../watch/watcher.ts";
 import { callOf } from "../wire/operation.ts";
 import { NamespaceKeyTranslator } from "./translation.ts";
-import { checkNoSurplusArgument, checkOptionNames } from "../option_names.ts";
+import { checkOptionNames } from "../option_names.ts";
 import { COUNT_OPTIONS, INCREMENT_OPTIONS, LIST_PAGE_OPTIONS } from "../options.ts";
+import { NAMESPACE_SIGNATURES } from "../signatures.ts";
 
 /** The parts of a client that its namespace views share. */
 interface ViewContext extends ClaimContext {
@@ -51,21 +53,16 @@ export function createNamespaceView(context: ViewContext, name: string): Namespa
     lease: (options) => kv.lease(options),
     adoptLease: (id, options) => kv.adoptLease(id, options),
     update: (key, change, options = {}) => updater.update(key, change, options),
-    list(options = {}, ...surplus: never[]) {
-      checkNoSurplusArgument(surplus);
-      return iterateRangeEntries({ listPage: requests.listPage, timing: watching }, options);
-    },
-    watch(options = {}, ...surplus: never[]) {
-      checkNoSurplusArgument(surplus);
-      return watch(watching, options, (asked) => requester.holdWrites(asked));
-    },
+    list: (options = {}) =>
+      iterateRangeEntries({ listPage: requests.listPage, timing: watching }, options),
+    watch: (options = {}) => watch(watching, options, (asked) => requester.holdWrites(asked)),
     mirror: (prefix, options) => Mirror.open(watching, { prefix, options }),
     register: (key, value, options = {}) =>
       Registration.open({ ...watching, kv: requests, leases, places }, { key, value, options }),
     collection: (prefix, schema, options) =>
       new Collection(view, prefix, { schema, options, watching }),
   };
-  return view;
+  return refuseSurplus(view, NAMESPACE_SIGNATURES);
 }
 
 type NamespacedKvMethods = Pick<
@@ -111,15 +108,13 @@ function createNamespacedKvMethods(
       const response = await requester.write(callOf("increment", fields), options).catch(rethrow);
       return incrementResultOf(prefix.removeFrom(response));
     },
-    async listPage(options = {}, ...surplus: never[]) {
-      checkNoSurplusArgument(surplus);
+    async listPage(options = {}) {
       checkOptionNames(options, LIST_PAGE_OPTIONS);
       const range = translation.fullRange(selectionFields(options));
       const page = await kv.listPage({ ...options, ...range }).catch(rethrow);
       return { ...page, items: page.items.map((entry) => prefix.removeFrom(entry)) };
     },
-    async count(options = {}, ...surplus: never[]) {
-      checkNoSurplusArgument(surplus);
+    async count(options = {}) {
       checkOptionNames(options, COUNT_OPTIONS);
       const range = translation.fullRange(selectionFields(options));
       return await kv.count({ ...options, ...range }).catch(rethrow);

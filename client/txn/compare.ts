@@ -1,5 +1,6 @@
 // The conditions of a transaction.
 
+import { checkArguments, refuseSurplus, syncMethods } from "@raftkv/core/api";
 import { type Selection, SELECTION_OPTIONS, selectionFields } from "./selection.ts";
 import { type Storable, valueFields } from "./value.ts";
 import { checkOptionNames } from "../option_names.ts";
@@ -72,11 +73,13 @@ export interface Countable {
 
 /** Starts a condition on one key: `when("a").isMissing()`. */
 export function when(key: string): Comparable {
+  checkArguments(arguments, 1);
   return createConditionBuilder({ key });
 }
 
 /** Starts a condition on every key of a selection. */
 export function whenEvery(selection: Selection): Comparable {
+  checkArguments(arguments, 1);
   checkOptionNames(selection, SELECTION_OPTIONS);
   return createConditionBuilder(selectionFields(selection));
 }
@@ -86,16 +89,19 @@ export function whenEvery(selection: Selection): Comparable {
  * 10)`.
  */
 export function whenCount(selection: Selection): Countable {
+  checkArguments(arguments, 1);
   checkOptionNames(selection, SELECTION_OPTIONS);
   const keys = selectionFields(selection);
-  return { is: (result, value) => compareFromJson({ ...keys, target: "count", result, value }) };
+  return refuseSurplus<Countable>({
+    is: (result, value) => compareFromJson({ ...keys, target: "count", result, value }),
+  }, syncMethods(2, "is"));
 }
 
 function createConditionBuilder(keys: Readonly<Record<string, unknown>> | Selection): Comparable {
   const of = (target: string) => (result: Relation, value: unknown) =>
     compareFromJson({ ...keys, target, result, value });
   const isMissing = () => of("version")("=", 0);
-  return {
+  return refuseSurplus<Comparable>({
     exists: () => of("version")(">", 0),
     isMissing,
     isUnchanged: (seen) => {
@@ -108,8 +114,14 @@ function createConditionBuilder(keys: Readonly<Record<string, unknown>> | Select
     createRevision: of("create"),
     version: of("version"),
     lease: (result, lease) => of("lease")(result, Number(lease)),
-  };
+  }, COMPARABLE_SIGNATURES);
 }
+
+const COMPARABLE_SIGNATURES = {
+  ...syncMethods(0, "exists", "isMissing"),
+  ...syncMethods(1, "isUnchanged"),
+  ...syncMethods(2, "value", "modRevision", "createRevision", "version", "lease"),
+};
 
 function compareFromJson(json: Readonly<Record<string, unknown>>): Compare {
   return { json };

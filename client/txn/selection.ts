@@ -1,5 +1,6 @@
 // Selections of keys.
 
+import { checkArguments } from "@raftkv/core/api";
 import type { OptionNames } from "../option_names.ts";
 
 /**
@@ -37,6 +38,7 @@ export function selectionFields({ prefix, start, end }: Selection): Selection {
  * @throws {TypeError} if the prefix is empty or not a string
  */
 export function under(prefix: string): Selection {
+  checkArguments(arguments, 1);
   if (typeof prefix === "string" && prefix !== "") return { prefix };
   throw new TypeError(`Cannot select keys under a prefix: It is ${JSON.stringify(prefix)}`);
 }

@@ -1,5 +1,6 @@
 // Transactions: conditions, and the operations to apply if they hold or do not hold.
 
+import { asyncMethods, refuseSurplus } from "@raftkv/core/api";
 import type { Compare } from "./compare.ts";
 import { REQUEST_OPTIONS, type RequestOptions } from "../request_options.ts";
 import type { TxnOperation } from "./txn_operation.ts";
@@ -154,9 +155,9 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
   async commit(options: RequestOptions = {}): Promise<TxnResult<Then, Else>> {
     checkOptionNames(options, REQUEST_OPTIONS);
     const response = await this.#send({
-      compare: this.#compares.map(({ json }) => json),
-      success: this.#then.map(({ json }) => json),
-      failure: this.#else.map(({ json }) => json),
+      compare: this.#compares.map(jsonOf),
+      success: this.#then.map(jsonOf),
+      failure: this.#else.map(jsonOf),
     }, options);
     const { succeeded, revision, responses } = response;
     const operations: Operations = succeeded ? this.#then : this.#else;
@@ -179,4 +180,12 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
       else: otherwise as NewElse,
     });
   }
+}
+
+refuseSurplus(Txn.prototype, asyncMethods(1, "commit"));
+
+/** Left out of the request, an array or `when(key)` would make a write unconditional. */
+function jsonOf(part: Compare | TxnOperation<unknown>): unknown {
+  if (typeof part?.json === "object") return part.json;
+  throw new TypeError("Cannot commit: Pass each condition and operation as an argument of its own");
 }

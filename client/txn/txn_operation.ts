@@ -1,6 +1,6 @@
 // The operations of a transaction, each with the type of its result.
 
-import type { Json, KeyValueJson } from "@raftkv/core/api";
+import { checkArguments, type Json, type KeyValueJson } from "@raftkv/core/api";
 import { type DeleteSelection, deletionFields } from "./deletion.ts";
 import { type Selection, selectionFields } from "./selection.ts";
 import type { Kept } from "../wire/raw_json.ts";
@@ -80,6 +80,7 @@ export function put<T = Json, Stored = T>(
   value: Storable<Stored>,
   options: Lifetime & { readonly prevKv?: boolean } = {},
 ): TxnOperation<PutResult<T>> {
+  checkArguments(arguments, 3);
   checkOptionNames(options, TXN_PUT_OPTIONS);
   const { prevKv } = options;
   return createTxnOperation("put", {
@@ -98,6 +99,7 @@ const TXN_PUT_OPTIONS: OptionNames<Parameters<typeof put>[2]> = {
 
 /** Creates a transaction operation that reads a key. Its result is null if the key does not exist. */
 export function get<T = Json>(key: string): TxnOperation<StoredEntry<T> | null> {
+  checkArguments(arguments, 1);
   return {
     json: { get: { key } },
     read: ({ kv }: { readonly kv: StoredEntry<T> | null }) => kv,
@@ -109,6 +111,7 @@ export function remove<T = Json>(
   key: string,
   options: { readonly prevKv?: boolean } = {},
 ): TxnOperation<DeleteResult<T>> {
+  checkArguments(arguments, 2);
   checkOptionNames(options, TXN_REMOVE_OPTIONS);
   return createTxnOperation("delete", { key, prevKv: options.prevKv });
 }
@@ -120,6 +123,7 @@ export function removeAll<T = Json>(
   selection: DeleteSelection,
   options: { readonly prevKv?: boolean } = {},
 ): TxnOperation<DeleteResult<T>> {
+  checkArguments(arguments, 2);
   checkOptionNames(options, TXN_REMOVE_OPTIONS);
   return createTxnOperation("delete", { ...deletionFields(selection), prevKv: options.prevKv });
 }
@@ -135,6 +139,7 @@ export function range<T = Json>(
     readonly keysOnly?: boolean;
   },
 ): TxnOperation<RangeResult<T>> {
+  checkArguments(arguments, 1);
   checkOptionNames(selection, TXN_RANGE_OPTIONS);
   const { limit, reverse, keysOnly } = selection;
   const order = reverse === true ? "desc" : undefined;
@@ -171,6 +176,7 @@ export function increment(
   key: string,
   bounds: IncrementBounds = {},
 ): TxnOperation<IncrementResult> {
+  checkArguments(arguments, 2);
   checkOptionNames(bounds, TXN_INCREMENT_OPTIONS);
   return {
     json: { increment: { key, ...incrementFields(bounds) } },

@@ -1,6 +1,6 @@
 // Converts values between programs and the store: JSON with all its digits, and bytes.
 
-import type { Json, KeyValueJson } from "@raftkv/core/api";
+import { checkArguments, type Json, type KeyValueJson } from "@raftkv/core/api";
 import {
   findLossyNumbers,
   isBytes,
@@ -62,6 +62,7 @@ export function valueFields(
  * JSON.
  */
 export function bytesOf(entry: Pick<KeyValueJson, "value" | "encoding">): Uint8Array {
+  checkArguments(arguments, 1);
   return rawValueOf(entry).bytes;
 }
 

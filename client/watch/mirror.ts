@@ -1,6 +1,6 @@
 // A copy of a prefix in memory, which a watch keeps current.
 
-import type { Json } from "@raftkv/core/api";
+import { type Json, refuseSurplus, syncMethods } from "@raftkv/core/api";
 import { compareKeys } from "../bulk/key_order.ts";
 import { SchemaError } from "../collection/standard_schema.ts";
 import { checkOptionNames, type OptionNames } from "../option_names.ts";
@@ -305,9 +305,12 @@ export class Mirror<T = Json> implements AsyncDisposable {
     const entries = new Map(sorted);
     const values = new Map(sorted.map(([name, { value }]) => [name, value]));
     this.#copyMs = timers.nowMs() - startMs;
+    const own = { entry: (name: string) => entries.get(name) };
     return Object.defineProperties(values, {
       revision: { value: this.#revision },
-      entry: { value: (name: string) => entries.get(name) },
+      entry: { value: refuseSurplus(own, syncMethods(1, "entry")).entry },
     }) as unknown as MirrorState<T>;
   }
 }
+
+refuseSurplus<Mirror>(Mirror.prototype, { ...syncMethods(0, "states"), ...syncMethods(1, "get") });

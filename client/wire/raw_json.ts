@@ -2,7 +2,7 @@
 // members and the spelling of strings. Works in all runtimes.
 
 import { endOfString, endOfValue, jsonTokens, skipSpace } from "@raftkv/core/api/json-scanner";
-import { checkJsonValue, type KeyValueJson, typeNameOf } from "@raftkv/core/api";
+import { checkArguments, checkJsonValue, type KeyValueJson, typeNameOf } from "@raftkv/core/api";
 import { brand } from "../brand.ts";
 
 /**
@@ -51,6 +51,7 @@ export class RawValue {
  * @throws {SyntaxError} if the text is not JSON
  */
 export function rawJson(text: string): RawValue {
+  checkArguments(arguments, 1);
   JSON.parse(text);
   return new RawValue(text);
 }
@@ -62,6 +63,7 @@ export function rawJson(text: string): RawValue {
  * @throws {SyntaxError} if the text is not JSON
  */
 export function parseRaw(text: string): unknown {
+  checkArguments(arguments, 1);
   return parseReplacingValueFields(text, (raw) => raw);
 }
 

@@ -2,5 +2,5 @@
 
 /** Whether a name is 1 to 64 letters, digits, `_`, `.` or `-`, and does not start with `.` or `-`. */
 export function isDatabaseName(name: string): boolean {
-  return /^\w[\w.-]{0,63}$/.test(name);
+  return typeof name === "string" && /^\w[\w.-]{0,63}$/.test(name);
 }

@@ -104,6 +104,15 @@ export { CLUSTER_OPERATIONS, CLUSTER_SHAPES } from "./operations/cluster.ts";
 export { KEY_OPERATIONS, KEY_SHAPES } from "./operations/keys.ts";
 export { PROTOCOL_OPERATIONS, PROTOCOL_SHAPES } from "./operations/protocols.ts";
 export { STORE_OPERATIONS, STORE_SHAPES } from "./operations/store.ts";
+export {
+  asyncMethods,
+  checkArguments,
+  checkOptionsType,
+  describeType,
+  refuseSurplus,
+  type Signatures,
+  syncMethods,
+} from "./arguments.ts";
 export { faultOfAll } from "./deletion.ts";
 export { checkJsonValue, typeNameOf } from "./json_values.ts";
 export { mayHavePrivateFields, mayHavePrivateMembers } from "./private_members.ts";

@@ -26,7 +26,8 @@
 //    codes beyond those of common fields. `call` returns a `readCall`, `keyWriteCall` or `validatedTxnCall`.
 // 3. In client/client.ts, declare the method in `ConnectedClient` with an example, and add it to
 //    `statelessMethods`. Leave `Client` and `Kv` as they are, since users implement those interfaces.
-//    Every method checks the names of its options: see client/option_names.ts.
+//    Every method checks the names of its options: see client/option_names.ts. Add it to
+//    client/signatures.ts and tests/client/arguments_test.ts.
 // 4. If programs use it on their keys, add it to `Namespace` there, and translate its keys in
 //    client/namespace/view.ts.
 // 5. Give it a fixture in tests/support/harness/operations/fixtures.ts: a valid request, invalid

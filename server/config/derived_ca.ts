@@ -4,6 +4,7 @@
  * @module
  */
 
+import { checkArguments } from "@raftkv/core/api";
 import { type CertAndKey, deriveAuthority, type DerivedAuthority } from "@raftkv/transport/issue";
 import { ConfigError } from "./config_sources.ts";
 import { type Certificates, secretsIn } from "./credential_files.ts";
@@ -23,6 +24,7 @@ const CA_SECRETS_MAX = 8;
  * @throws {ConfigError} if the secret, or the first one, has fewer than 32 characters
  */
 export function deriveCa(secret: string): string {
+  checkArguments(arguments, 1);
   return deriveCaOfSecrets(typeof secret === "string" ? [secret] : [], "secret");
 }
 

@@ -1,5 +1,6 @@
 // Custom state machines, which nodes replicate in place of the key-value store.
 
+import { checkArguments, refuseSurplus, syncMethods } from "@raftkv/core/api";
 import { checkOptionNames } from "@raftkv/client/direct";
 import { encodeMachineEntry, validateDeclaredVersions } from "@raftkv/core/machine";
 import type { StateMachine } from "@raftkv/core/replica";
@@ -57,8 +58,9 @@ export function defineStateMachine<State, Command, Result, Query = void, Answer 
   definition: StateMachineDefinition<State, Command, Result, Query, Answer>,
 ): DefinedStateMachine<State, Command, Result, Query, Answer> {
   // This throws if the versions are invalid.
+  checkArguments(arguments, 1);
   validateDeclaredVersions(definition);
-  return {
+  return refuseSurplus<DefinedStateMachine<State, Command, Result, Query, Answer>>({
     encode(command, options = {}) {
       checkOptionNames(options, { version: true });
       const { version = 1 } = options;
@@ -66,5 +68,5 @@ export function defineStateMachine<State, Command, Result, Query = void, Answer 
       return encodeMachineEntry({ kind: "command", version, json });
     },
     create: () => new ProgramMachine(definition),
-  };
+  }, { ...syncMethods(0, "create"), ...syncMethods(2, "encode") });
 }

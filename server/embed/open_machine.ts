@@ -3,7 +3,7 @@
 import { errorMessageOf } from "@raftkv/core";
 import { type NodeConfig, type RunningNode, startMachine, type StartOptions } from "@raftkv/server";
 import { checkOptionNames, type OptionNames } from "@raftkv/client/direct";
-import { ApiError } from "@raftkv/core/api";
+import { ApiError, asyncMethods, refuseSurplus } from "@raftkv/core/api";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
 
 /** The time limit of a call, and a signal that aborts it. */
@@ -104,7 +104,7 @@ export async function openMachine<State, Command, Result, Query, Answer>(
     end === null
       ? awaitUnlessAborted(signal, work)
       : Promise.reject(new ApiError("stopping", `The node has ended: ${end}`, "not_applied"));
-  return {
+  return refuseSurplus<ReplicatedStateMachine<Command, Result, Query, Answer>>({
     node,
     get version() {
       return machine.version;
@@ -138,7 +138,7 @@ export async function openMachine<State, Command, Result, Query, Answer>(
     },
     close: () => node.close(),
     [Symbol.asyncDispose]: () => node.close(),
-  };
+  }, asyncMethods(2, "propose", "query"));
 }
 
 /** Waits for work, or until the signal is aborted. */

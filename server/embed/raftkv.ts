@@ -1,5 +1,6 @@
 // Opens nodes in this process.
 
+import { asyncMethods, refuseSurplus } from "@raftkv/core/api";
 import {
   ConfigError,
   type RunningNode,
@@ -115,7 +116,7 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
 
   async openKv(options: EmbeddedDenoKvOptions<TokenSource>): Promise<EmbeddedDenoKv> {
     const setup = nodeSetupFromOptions(options, ["database"]);
-    const { database = "default" } = options;
+    const database = "database" in options ? options.database! : "default";
     checkDatabaseName(database);
     const open = (connection: ConnectOptions<TokenSource>) => openKv({ ...connection, database });
     return await openClientOnEmbeddedNode(setup, open, { ...options, isShared: true });
@@ -133,6 +134,8 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
     ).catch(rethrowerWithInUseAdvice("Let one program own it and serve the others"));
   },
 };
+
+refuseSurplus(RaftKV, { ...asyncMethods(1, "open", "openKv"), ...asyncMethods(2, "openMachine") });
 
 /** Starts or shares a node, and opens a client on it. Closing the client releases the node. */
 async function openClientOnEmbeddedNode<Store extends object>(

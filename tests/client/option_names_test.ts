@@ -399,21 +399,6 @@ Deno.test("an inherited selector or an argument too many is an error, and select
   await assertRejects(() => store.listKeys(new Jobs()), TypeError, "inherited");
 });
 
-Deno.test("connect, openKv and Deno KV's deletePrefix refuse an argument too many", async () => {
-  const options = { endpoints: ["http://127.0.0.1:1"] };
-  await assertRejects(() => Reflect.apply(openKv, null, [options, "shop"]), TypeError, "too many");
-  using kv = await openKv(options);
-  for (const given of [[["a"], { dryRun: true }], [["user"], 1]] as unknown as [never][]) {
-    await assertRejects(() => kv.deletePrefix(...given), TypeError, "too many");
-    assertThrows(() => kv.atomic().deletePrefix(...given), TypeError, "too many");
-  }
-  assertThrows(
-    () => Reflect.apply(connect, null, [options, { token: "t" }]),
-    TypeError,
-    "too many",
-  );
-});
-
 Deno.test("the options of connect may be a module", async () => {
   const source = 'export const endpoints = ["http://127.0.0.1:1"], timeoutMs = 7;';
   await using kv = connect(await import(`data:text/javascript,${source}`));

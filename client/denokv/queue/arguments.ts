@@ -16,7 +16,9 @@ import type { Message } from "./layout.ts";
 
 // A call that ignored a misspelled `queue` would use the default queue, and take its messages.
 // `enqueue` has no such list, since libraries for Deno KV pass it options of their own.
-export const QUEUE_OPTIONS: OptionNames<KvQueueOptions> = { queue: true };
+// A call that removes messages or steers a queue does not take an undefined name for the default.
+export const QUEUE_OPTIONS: OptionNames<KvQueueOptions> = { queue: "selector" };
+export const STATS_OPTIONS: OptionNames<KvQueueOptions> = { queue: true };
 export const LISTEN_OPTIONS: OptionNames<KvListenOptions> = {
   queue: true,
   concurrency: true,

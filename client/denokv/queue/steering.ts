@@ -104,7 +104,7 @@ function parseSelection(
     if (isDelayed && !("all" in selection)) return { queue, key: encoded };
   } else if (Object(selection).all === true) {
     const { queue } = selection as Extract<KvDelayedSelection, { all: true }>;
-    checkOptionNames(selection, { all: true, queue: true });
+    checkOptionNames(selection, { all: true, queue: "selector" });
     return { queue: database.queue(queue === undefined ? queue : checkName(queue, isQueueName)) };
   }
   throw invalidRequestError("delayedSelection");

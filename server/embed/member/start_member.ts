@@ -1,5 +1,6 @@
 // Starts a member in a Worker, and connects the app to it by a private channel.
 
+import { asyncMethods, checkArguments, refuseSurplus } from "@raftkv/core/api";
 import {
   connect,
   type ConnectedClient,
@@ -56,6 +57,7 @@ export interface RunningMember extends AsyncDisposable {
  * secret from which to derive its certificate.
  */
 export async function startMember(options: MemberOptions): Promise<RunningMember> {
+  checkArguments(arguments, 1);
   const thread = new MemberThread(options);
   const started = await thread.started;
   try {
@@ -140,3 +142,5 @@ class Member implements RunningMember {
     await this.#thread.close();
   }
 }
+
+refuseSurplus(Member.prototype, { ...asyncMethods(0, "isReady"), ...asyncMethods(1, "openKv") });

@@ -70,7 +70,7 @@ function scenarioOf(
       await using kv = await user.openKv("own");
       while (!await isQueueEmpty(kv, queue)) {
         // A message that listeners have lost twice may be delayed by an hour.
-        await kv.runDelayed({ all: true, queue });
+        await kv.runDelayed({ all: true, ...queue === undefined ? {} : { queue } });
         const end = waitForEmpty(kv, user, queue);
         await awaitAllAndThrowWorst([
           end,

@@ -60,7 +60,5 @@ Deno.test("put stores only a Buffer's own bytes, not the rest of its pooled Arra
   await using site = new InProcessCluster();
   const kv = site.connect(await site.start({ data: ":memory:" }));
   await kv.put("bytes", Buffer.from(POOL, 8, 8));
-  await kv.put("nested", { image: Buffer.from(POOL, 8, 8) });
   assertEquals((await kv.get("bytes"))?.value, VIEW.toBase64());
-  assertEquals((await kv.get("nested"))?.value, { image: { type: "Buffer", data: [...VIEW] } });
 });

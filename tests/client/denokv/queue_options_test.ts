@@ -12,7 +12,7 @@ Deno.test("a misspelled or misplaced name of a queue fails, and leaves the defau
     await assertRejects(() => kv.queueStats(options), TypeError, reason);
     assertThrows(() => kv.failedMessages(options), TypeError, reason);
   }
-  assertEquals((await kv.queueStats(false as never)).ready, 1);
+  assertEquals((await kv.queueStats()).ready, 1);
 });
 
 Deno.test("an onError that throws ends the listener, which first stores the failed attempt", async () => {
