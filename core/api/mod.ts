@@ -113,6 +113,7 @@ export {
   type Signatures,
   syncMethods,
 } from "./arguments.ts";
+export { OPERATION_SUMMARIES } from "./summaries.ts";
 export { faultOfAll } from "./deletion.ts";
 export { checkJsonValue, typeNameOf } from "./json_values.ts";
 export { mayHavePrivateFields, mayHavePrivateMembers } from "./private_members.ts";

@@ -20,7 +20,7 @@
 //
 // 1. Add a row to the file of its subject in `operations/`. Give a nested object a name in the
 //    shapes of that file, and each field of the response a doc comment. With `header: "Idempotent"`,
-//    the client can retry a write safely.
+//    the client can retry a write safely. Describe the operation in `summaries.ts`.
 // 2. Export `operation(name, …)` under the same name from a module that server/operations/routes.ts
 //    lists. `fields` has a validator with a description for each field. `failures` lists the error
 //    codes beyond those of common fields. `call` returns a `readCall`, `keyWriteCall` or `validatedTxnCall`.
@@ -84,8 +84,6 @@ export type Subject =
 
 /** The definition of one API operation: a row of {@linkcode OPERATIONS}. */
 export interface OperationSpec {
-  /** A short description of what the operation does, for the API reference. */
-  readonly summary: string;
   /** The HTTP method of the operation's route. */
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
   /** The URL path. A name in braces, such as `{key}`, is a field of the request. */

@@ -9,6 +9,7 @@ import {
   FAILURES,
   isSocketOperation,
   OPERATION_NAMES,
+  OPERATION_SUMMARIES,
   type OperationName,
   specOf,
 } from "@raftkv/core/api";
@@ -60,7 +61,8 @@ function routes(): readonly Part[] {
 }
 
 function routeLine(name: OperationName): string {
-  const { method, path, summary, permission } = specOf(name);
+  const { method, path, permission } = specOf(name);
+  const summary = OPERATION_SUMMARIES[name];
   const op = isSocketOperation(name) || name === "watch" ? `; \`${name}\`` : "";
   return `- \`${method} ${path}\` (${permission}${op}): ${summary}`;
 }

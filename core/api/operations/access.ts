@@ -19,7 +19,6 @@ export const RIGHTS: readonly Right[] = [
 /** The operations on access tokens, roles and auditing. */
 export const ACCESS_OPERATIONS = {
   auth: {
-    summary: "Returns whether authentication and the audit are enabled, and the token in use.",
     method: "GET",
     path: "/v1/auth",
     subject: "Access",
@@ -32,7 +31,6 @@ export const ACCESS_OPERATIONS = {
     },
   },
   configureAuth: {
-    summary: "Enables or disables authentication, or the audit, for the whole cluster.",
     method: "POST",
     path: "/v1/auth",
     subject: "Access",
@@ -42,7 +40,6 @@ export const ACCESS_OPERATIONS = {
     response: "Revision",
   },
   roles: {
-    summary: "Lists the roles.",
     method: "GET",
     path: "/v1/roles",
     subject: "Access",
@@ -54,7 +51,6 @@ export const ACCESS_OPERATIONS = {
     },
   },
   putRole: {
-    summary: "Creates or replaces a role.",
     method: "PUT",
     path: "/v1/roles/{name}",
     subject: "Access",
@@ -64,7 +60,6 @@ export const ACCESS_OPERATIONS = {
     response: "Revision",
   },
   deleteRole: {
-    summary: "Deletes a role, and takes it from all tokens.",
     method: "DELETE",
     path: "/v1/roles/{name}",
     subject: "Access",
@@ -73,7 +68,6 @@ export const ACCESS_OPERATIONS = {
     response: "Revision",
   },
   tokens: {
-    summary: "Lists the tokens, without their secrets.",
     method: "GET",
     path: "/v1/tokens",
     subject: "Access",
@@ -85,7 +79,6 @@ export const ACCESS_OPERATIONS = {
     },
   },
   createToken: {
-    summary: "Creates a token, and returns its secret this once.",
     method: "POST",
     path: "/v1/tokens",
     subject: "Access",
@@ -99,7 +92,6 @@ export const ACCESS_OPERATIONS = {
     },
   },
   bindCertificate: {
-    summary: "Creates a token without a secret, which client certificates with a common name have.",
     method: "POST",
     path: "/v1/certificates",
     subject: "Access",
@@ -109,7 +101,6 @@ export const ACCESS_OPERATIONS = {
     response: { "...": "Token & Revision" },
   },
   revokeToken: {
-    summary: "Revokes a token. Its watches end.",
     method: "DELETE",
     path: "/v1/tokens/{name}",
     subject: "Access",
@@ -118,7 +109,6 @@ export const ACCESS_OPERATIONS = {
     response: "Revision",
   },
   auditLog: {
-    summary: "Streams the audit log of this node, the oldest line first.",
     method: "GET",
     path: "/v1/audit",
     subject: "Access",
@@ -127,7 +117,6 @@ export const ACCESS_OPERATIONS = {
     media: { "application/x-ndjson": "A line for each change." },
   },
   lastChange: {
-    summary: "Returns who made the last change of a key, when and from where.",
     method: "GET",
     path: "/v1/audit/key",
     subject: "Access",

@@ -3,7 +3,6 @@
 /** The operations on the cluster and its nodes. */
 export const CLUSTER_OPERATIONS = {
   node: {
-    summary: "Returns the revisions and latest events of this node, and the caller's permissions.",
     method: "GET",
     path: "/v1/node",
     subject: "Cluster",
@@ -27,7 +26,6 @@ export const CLUSTER_OPERATIONS = {
     },
   },
   samples: {
-    summary: "Returns the rates and latencies of this node in the last five minutes.",
     method: "GET",
     path: "/v1/node/samples",
     subject: "Cluster",
@@ -38,7 +36,6 @@ export const CLUSTER_OPERATIONS = {
     },
   },
   clients: {
-    summary: "Returns the requests a second, connections and watches of each client of this node.",
     method: "GET",
     path: "/v1/node/clients",
     subject: "Cluster",
@@ -51,7 +48,6 @@ export const CLUSTER_OPERATIONS = {
     },
   },
   status: {
-    summary: "Returns the status of every member.",
     method: "GET",
     path: "/cluster/status",
     subject: "Cluster",
@@ -89,7 +85,6 @@ export const CLUSTER_OPERATIONS = {
     },
   },
   comparison: {
-    summary: "Has the members compare their contents now, and returns which of them agree.",
     method: "GET",
     path: "/cluster/comparison",
     subject: "Cluster",
@@ -99,7 +94,6 @@ export const CLUSTER_OPERATIONS = {
     response: "ContentComparison",
   },
   leader: {
-    summary: "Returns the leader that this node follows; it may be the node itself.",
     method: "GET",
     path: "/cluster/leader",
     subject: "Cluster",
@@ -108,7 +102,6 @@ export const CLUSTER_OPERATIONS = {
     response: "Leader",
   },
   moveLeader: {
-    summary: "Transfers the leadership to a voter, and returns the new leader.",
     method: "POST",
     path: "/cluster/leader",
     subject: "Cluster",
@@ -121,7 +114,6 @@ export const CLUSTER_OPERATIONS = {
     response: "Leader",
   },
   members: {
-    summary: "Lists the members and their roles, with the log index of this configuration.",
     method: "GET",
     path: "/cluster/members",
     subject: "Cluster",
@@ -130,7 +122,6 @@ export const CLUSTER_OPERATIONS = {
     response: "Members",
   },
   changeMembers: {
-    summary: "Changes the membership: all given changes in one step, or none of them.",
     method: "POST",
     path: "/cluster/members",
     subject: "Cluster",
@@ -155,7 +146,6 @@ export const CLUSTER_OPERATIONS = {
     response: "Members",
   },
   health: {
-    summary: "Returns 200 if the node can serve requests, else 503 with a `reason`.",
     method: "GET",
     path: "/health",
     subject: "Cluster",
@@ -191,7 +181,6 @@ export const CLUSTER_OPERATIONS = {
     },
   },
   livez: {
-    summary: "Returns 200 as long as the node runs, with or without a leader.",
     method: "GET",
     path: "/livez",
     subject: "Cluster",
@@ -201,7 +190,6 @@ export const CLUSTER_OPERATIONS = {
     response: "Probe",
   },
   readyz: {
-    summary: "Returns 200 if a linearizable read succeeds on this node, else 503 with a `reason`.",
     method: "GET",
     path: "/readyz",
     subject: "Cluster",
@@ -212,7 +200,6 @@ export const CLUSTER_OPERATIONS = {
     statuses: { "503": "The node should get no requests." },
   },
   metrics: {
-    summary: "Returns the metrics of this node for Prometheus.",
     method: "GET",
     path: "/metrics",
     subject: "Cluster",

@@ -3,7 +3,6 @@
 /** The operations that read and write keys. */
 export const KEY_OPERATIONS = {
   get: {
-    summary: "Reads a key.",
     method: "GET",
     path: "/v1/kv/{key}",
     subject: "Keys",
@@ -18,7 +17,6 @@ export const KEY_OPERATIONS = {
     statuses: { "304": "The client has the current value." },
   },
   put: {
-    summary: "Sets the value of a key.",
     method: "PUT",
     path: "/v1/kv/{key}",
     subject: "Keys",
@@ -34,7 +32,6 @@ export const KEY_OPERATIONS = {
     response: { "...": "Key & Put & Revision" },
   },
   delete: {
-    summary: "Deletes a key if it exists.",
     method: "DELETE",
     path: "/v1/kv/{key}",
     subject: "Keys",
@@ -48,7 +45,6 @@ export const KEY_OPERATIONS = {
     },
   },
   range: {
-    summary: "Reads a page of a range. All pages are of one revision.",
     method: "GET",
     path: "/v1/kv",
     subject: "Keys",
@@ -68,7 +64,6 @@ export const KEY_OPERATIONS = {
     },
   },
   deleteRange: {
-    summary: "Deletes the keys of a range at one revision.",
     method: "DELETE",
     path: "/v1/kv",
     subject: "Keys",
@@ -78,7 +73,6 @@ export const KEY_OPERATIONS = {
     response: { "...": "Deleted & Revision" },
   },
   increment: {
-    summary: "Adds to a 64-bit integer that is stored as JSON. A missing key counts as 0.",
     method: "POST",
     path: "/v1/increment",
     subject: "Transactions",
@@ -89,8 +83,6 @@ export const KEY_OPERATIONS = {
     response: { "...": "Key & Incremented & Revision" },
   },
   txn: {
-    summary:
-      "Executes `success` if all comparisons in `compare` hold, else `failure`, at one revision.",
     method: "POST",
     path: "/v1/txn",
     subject: "Transactions",
@@ -101,7 +93,6 @@ export const KEY_OPERATIONS = {
     response: { "...": "TxnResponse & Revision" },
   },
   watch: {
-    summary: "Streams every revision that changed a watched key, in order, each once and complete.",
     method: "GET",
     path: "/v1/watch",
     subject: "Watches",

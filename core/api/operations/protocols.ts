@@ -7,7 +7,6 @@
  */
 export const PROTOCOL_OPERATIONS = {
   webSocket: {
-    summary: "Opens a WebSocket. Each of its messages needs the permission of its operation.",
     method: "GET",
     path: "/v1/ws",
     subject: "WebSocket",
@@ -17,7 +16,6 @@ export const PROTOCOL_OPERATIONS = {
     statuses: { "101": "The connection is a WebSocket from now on." },
   },
   kvConnect: {
-    summary: "Opens a database: the metadata exchange of KV Connect.",
     method: "POST",
     path: "/deno/{database}",
     subject: "Deno KV",
@@ -41,7 +39,6 @@ export const PROTOCOL_OPERATIONS = {
     },
   },
   snapshotRead: {
-    summary: "Reads ranges of a database at one revision.",
     method: "POST",
     path: "/deno/{database}/snapshot_read",
     subject: "Deno KV",
@@ -51,7 +48,6 @@ export const PROTOCOL_OPERATIONS = {
     media: { "application/x-protobuf": "A `SnapshotReadOutput`." },
   },
   atomicWrite: {
-    summary: "Applies mutations to a database if all checks hold.",
     method: "POST",
     path: "/deno/{database}/atomic_write",
     subject: "Deno KV",
@@ -62,7 +58,6 @@ export const PROTOCOL_OPERATIONS = {
     media: { "application/x-protobuf": "An `AtomicWriteOutput`." },
   },
   dryRun: {
-    summary: "Fails if the write would be refused now, and changes nothing.",
     method: "POST",
     path: "/deno/{database}/dry_run",
     subject: "Deno KV",
@@ -72,7 +67,6 @@ export const PROTOCOL_OPERATIONS = {
     media: { "application/x-protobuf": "An empty message." },
   },
   watchKeys: {
-    summary: "Streams the values of keys of a database whenever one of them changes.",
     method: "POST",
     path: "/deno/{database}/watch",
     subject: "Deno KV",

@@ -4,7 +4,6 @@
 /** The operations that browse the store, and those on leases, history, sessions and snapshots. */
 export const STORE_OPERATIONS = {
   folder: {
-    summary: "Lists the keys and folders directly below a prefix, with the number of keys in each.",
     method: "GET",
     path: "/v1/folder",
     subject: "Keys",
@@ -23,7 +22,6 @@ export const STORE_OPERATIONS = {
     },
   },
   sizes: {
-    summary: "Returns the size of a prefix, and the largest keys and folders directly below it.",
     method: "GET",
     path: "/v1/sizes",
     subject: "Keys",
@@ -41,7 +39,6 @@ export const STORE_OPERATIONS = {
     },
   },
   search: {
-    summary: "Lists the keys below a prefix whose rest, or value, contains a string.",
     method: "GET",
     path: "/v1/search",
     subject: "Keys",
@@ -60,7 +57,6 @@ export const STORE_OPERATIONS = {
     response: "ScanPage",
   },
   changes: {
-    summary: "Lists the revisions that changed keys below a prefix, newest first.",
     method: "GET",
     path: "/v1/changes",
     subject: "Keys",
@@ -75,7 +71,6 @@ export const STORE_OPERATIONS = {
     },
   },
   diff: {
-    summary: "Lists the keys below a prefix that differ between `from` and `revision`.",
     method: "GET",
     path: "/v1/diff",
     subject: "Keys",
@@ -88,7 +83,6 @@ export const STORE_OPERATIONS = {
     response: "Diff",
   },
   history: {
-    summary: "Lists the writes and deletions of one key that the history has, newest first.",
     method: "GET",
     path: "/v1/history",
     subject: "Keys",
@@ -105,7 +99,6 @@ export const STORE_OPERATIONS = {
     },
   },
   revisionAt: {
-    summary: "Returns the revision that was current at a time.",
     method: "GET",
     path: "/v1/revision",
     subject: "Store",
@@ -119,7 +112,6 @@ export const STORE_OPERATIONS = {
     },
   },
   leaseGrant: {
-    summary: "Grants a lease.",
     method: "POST",
     path: "/v1/leases",
     subject: "Leases",
@@ -130,7 +122,6 @@ export const STORE_OPERATIONS = {
     response: "Lease",
   },
   leaseKeepAlive: {
-    summary: "Renews a lease for its whole time to live.",
     method: "POST",
     path: "/v1/leases/{lease}/keepalive",
     subject: "Leases",
@@ -140,7 +131,6 @@ export const STORE_OPERATIONS = {
     response: "Lease",
   },
   leaseRevoke: {
-    summary: "Revokes a lease and deletes its keys.",
     method: "DELETE",
     path: "/v1/leases/{lease}",
     subject: "Leases",
@@ -156,7 +146,6 @@ export const STORE_OPERATIONS = {
     },
   },
   leaseTimeToLive: {
-    summary: "Returns the remaining time of a lease, and its keys.",
     method: "GET",
     path: "/v1/leases/{lease}",
     subject: "Leases",
@@ -171,7 +160,6 @@ export const STORE_OPERATIONS = {
     },
   },
   leases: {
-    summary: "Lists the ids of leases in ascending order.",
     method: "GET",
     path: "/v1/leases",
     subject: "Leases",
@@ -186,7 +174,6 @@ export const STORE_OPERATIONS = {
     },
   },
   compact: {
-    summary: "Compacts the history: revisions before the given one can no longer be read.",
     method: "POST",
     path: "/v1/compact",
     subject: "Store",
@@ -201,7 +188,6 @@ export const STORE_OPERATIONS = {
     },
   },
   raiseRevision: {
-    summary: "Raises the revision to the given one, if it is lower, and then compacts all history.",
     method: "POST",
     path: "/v1/raise-revision",
     subject: "Store",
@@ -215,7 +201,6 @@ export const STORE_OPERATIONS = {
     },
   },
   openSession: {
-    summary: "Opens a session, within which a write takes effect once however often it is sent.",
     method: "POST",
     path: "/sessions",
     subject: "Store",
@@ -228,7 +213,6 @@ export const STORE_OPERATIONS = {
     },
   },
   snapshot: {
-    summary: "Streams the whole state as a backup file.",
     method: "GET",
     path: "/v1/snapshot",
     subject: "Store",
@@ -241,8 +225,6 @@ export const STORE_OPERATIONS = {
     media: { "application/octet-stream": "The backup file." },
   },
   takeSnapshot: {
-    summary:
-      "Writes a snapshot to this node's disk, and deletes the log that the previous one covers.",
     method: "POST",
     path: "/v1/snapshot",
     subject: "Store",
