@@ -53,17 +53,6 @@ function checkSelectorsAreOwn(options: object, known: Readonly<Record<string, Op
 }
 
 /**
- * Refuses an argument after the last one of a call, as in `list({}, { prefix })`. The index and the
- * array that `Array.map` adds pass.
- *
- * @throws {TypeError} if there is one
- */
-export function checkNoSurplusArgument(surplus: readonly unknown[]): void {
-  if (surplus[0] === undefined || Array.isArray(surplus[1])) return;
-  throw new TypeError("The call has an argument too many, which it would ignore");
-}
-
-/**
  * Returns an argument that must be a string. Joined to a prefix, any other value would become one.
  *
  * @throws {TypeError} if it is no string

@@ -15,7 +15,7 @@ import { type AttemptResult, serverTimeoutMsOf } from "./attempt.ts";
 import type { Link, LinkRequest } from "./link.ts";
 
 export { Limiter } from "../time/limiter.ts";
-export { checkNoSurplusArgument, checkOptionNames, type OptionNames } from "../option_names.ts";
+export { checkOptionNames, type OptionNames } from "../option_names.ts";
 export { brand } from "../brand.ts";
 export { systemTimers } from "../time/timers.ts";
 export { encodeMessage } from "../wire/operation.ts";

@@ -1,7 +1,8 @@
 // Collects checks and mutations. As in `Deno.Kv`, a value is copied when it is added, and keys and
 // limits are checked at the commit.
 
-import { checkNoSurplusArgument, checkOptionNames } from "@raftkv/client/direct";
+import { checkOptionNames } from "@raftkv/client/direct";
+import { checkOptionsType, refuseSurplus, syncMethods } from "@raftkv/core/api";
 import { fromHex, toHex } from "@raftkv/core/bytes";
 import {
   type AtomicWriteOutput,
@@ -101,13 +102,13 @@ export class AtomicBuilder implements AtomicOperation {
     return this.mutate({ type: "delete", key });
   }
 
-  deletePrefix(prefix: KvKey, ...surplus: never[]): this {
-    checkNoSurplusArgument(surplus);
+  deletePrefix(prefix: KvKey): this {
     this.#changes.push({ type: "deletePrefix", key: prefix });
     return this;
   }
 
   enqueue(value: unknown, options?: KvEnqueueOptions): this {
+    checkOptionsType(options);
     const given = { ...options };
     this.#messages.push({
       message: encodeValue(parseEnqueueArguments(value, given), KV_LIMITS.messageBytes),
@@ -220,6 +221,12 @@ export class AtomicBuilder implements AtomicOperation {
 }
 
 inheritFromDenoClass("AtomicOperation", AtomicBuilder);
+
+// The other methods refuse only what Deno's own refuse.
+refuseSurplus<Pick<AtomicOperation, "deletePrefix" | "enqueue" | "cancelMessage">>(
+  AtomicBuilder.prototype,
+  { ...syncMethods(1, "deletePrefix"), ...syncMethods(2, "enqueue", "cancelMessage") },
+);
 
 function isResolved(
   value: EncodedValueOrPromise | undefined,

@@ -102,8 +102,7 @@ const DENO_KV: Methods = {
     ...each("queueStats pauseQueue resumeQueue", OPTIONS),
     ...each("runDelayed discardDelayed", { all: true }),
     ...each("expiresAt deletePrefix", ["a"]),
-    cancelMessage: ["a", OPTIONS],
-    enqueue: ["a", {}],
+    ...each("enqueue cancelMessage", "a", OPTIONS),
     count: [{ prefix: [] }],
     listenQueue: [WORK, OPTIONS],
     runSchedule: ["a"],
@@ -116,6 +115,11 @@ const DENO_KV: Methods = {
   },
   // These are Deno's.
   lenient: ["get", "getMany", "set", "delete", "list", "watch", "atomic", "commitVersionstamp"],
+};
+
+const ATOMIC: Methods = {
+  sync: { ...each("enqueue cancelMessage", "a", OPTIONS), deletePrefix: [["a"]] },
+  lenient: ["check", "mutate", "sum", "min", "max", "set", "delete", "commit", "then"],
 };
 
 const FUNCTIONS: Methods = {
@@ -195,6 +199,7 @@ Deno.test(
       [mirror, { sync: { get: ["a"], states: [] } }],
       [{ entry: mirror.state.entry }, { sync: { entry: ["a"] } }],
       [db, DENO_KV],
+      [db.atomic(), ATOMIC],
       [COUNTER, { sync: { create: [], encode: [1, OPTIONS] } }],
       [machine, { async: each("propose query", 1, OPTIONS) }],
       [own, { async: { isReady: [], openKv: ["a"] } }],
