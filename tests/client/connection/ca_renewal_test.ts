@@ -11,6 +11,7 @@ import { NotSentError } from "../../../client/wire/network_failure.ts";
 import { FakeSurroundings } from "../../cli/fake_surroundings.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
+import { ServedNode } from "../../support/harness/processes/served_node.ts";
 import { Program } from "../../support/harness/program.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -127,8 +128,24 @@ Deno.test("running commands follow a change of their CA file or secret file", he
   );
   const running = shells.map((shell) => run(shell));
   await until("the start", () => shells.every(({ stdout }) => stdout.text !== ""));
-  await restartWithAnotherSecret(site);
-  const kv = site.connect({ url }, { tls: { ca: site.read("derived.crt") } });
+  await site.stop("n1");
+  site.files.write("secret", NEXT_SECRET);
+  const ca = deriveCa(NEXT_SECRET);
+  site.files.write("derived.crt", ca);
+  // A node in this process would resume the commands' TLS sessions, and show them no certificate.
+  await using node = new ServedNode({
+    id: "n1",
+    url,
+    dataDir: site.path("n1"),
+    origin: [],
+    runtimeFlags: ["--allow-all"],
+    flags: ["--tls-mode", "required", "--secret-file", site.path("secret")],
+    credentials: { tls: { ca } },
+  });
+  node.start();
+  const kv = node.client;
+  await until("the node", () => node.hasEnded || node.heard.length > 0);
+  assertEquals(node.stray, []);
   await kv.put("a", "changed");
   await until(
     "the change",
