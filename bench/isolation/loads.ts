@@ -121,27 +121,28 @@ function denoKvLoads(): Load[] {
     bodies.map((body) =>
       fetchSender(`/deno/bench${path}?timeout=60s`, { method: "POST", body: body as BodyInit })
     );
-  return Object.values(OPERATIONS).filter(({ subject }) => subject === "Deno KV").flatMap(
-    (operation) => {
-      const path = operation.path.slice(OPERATIONS.kvConnect.path.length);
-      const name = `Deno KV ${path.slice(1) || "metadata"}`;
-      const bodies = cases[path];
-      if (bodies === undefined) throw noCase(name);
-      const prepare = async (store: Store) => {
-        const writes = sendersTo("/atomic_write", cases["/atomic_write"]!.legal);
-        for (const send of writes) await send(store, new AbortController().signal);
-        return sendersTo(path, bodies.legal);
-      };
-      return [
-        { name, expected: /^ok$/, prepare },
-        {
-          name: `${name}, malformed`,
-          expected: REFUSED,
-          prepare: () => sendersTo(path, bodies.malformed),
-        },
-      ];
-    },
-  );
+  return Object.values(OPERATIONS).filter(({ path }) => path.startsWith(OPERATIONS.kvConnect.path))
+    .flatMap(
+      (operation) => {
+        const path = operation.path.slice(OPERATIONS.kvConnect.path.length);
+        const name = `Deno KV ${path.slice(1) || "metadata"}`;
+        const bodies = cases[path];
+        if (bodies === undefined) throw noCase(name);
+        const prepare = async (store: Store) => {
+          const writes = sendersTo("/atomic_write", cases["/atomic_write"]!.legal);
+          for (const send of writes) await send(store, new AbortController().signal);
+          return sendersTo(path, bodies.legal);
+        };
+        return [
+          { name, expected: /^ok$/, prepare },
+          {
+            name: `${name}, malformed`,
+            expected: REFUSED,
+            prepare: () => sendersTo(path, bodies.malformed),
+          },
+        ];
+      },
+    );
 }
 
 function noCase(operation: string): RangeError {

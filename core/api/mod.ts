@@ -80,7 +80,6 @@ export {
   type Shape,
   SHAPES,
   specOf,
-  type Subject,
 } from "./operations.ts";
 export {
   type CellOf,
@@ -113,7 +112,7 @@ export {
   type Signatures,
   syncMethods,
 } from "./arguments.ts";
-export { OPERATION_SUMMARIES } from "./summaries.ts";
+export { descriptionOf, type OperationDescription, type Subject } from "./descriptions.ts";
 export { faultOfAll } from "./deletion.ts";
 export { checkJsonValue, typeNameOf } from "./json_values.ts";
 export { mayHavePrivateFields, mayHavePrivateMembers } from "./private_members.ts";

@@ -20,7 +20,7 @@
 //
 // 1. Add a row to the file of its subject in `operations/`. Give a nested object a name in the
 //    shapes of that file, and each field of the response a doc comment. With `header: "Idempotent"`,
-//    the client can retry a write safely. Describe the operation in `summaries.ts`.
+//    the client can retry a write safely. Give it a summary and a permission in `descriptions.ts`.
 // 2. Export `operation(name, …)` under the same name from a module that server/operations/routes.ts
 //    lists. `fields` has a validator with a description for each field. `failures` lists the error
 //    codes beyond those of common fields. `call` returns a `readCall`, `keyWriteCall` or `validatedTxnCall`.
@@ -51,7 +51,7 @@
 //    server/service/reports/.
 // 3. Run `deno task build reference`, which also writes it into the public types of json.ts.
 
-import { ACCESS_OPERATIONS, ACCESS_SHAPES, type Right } from "./operations/access.ts";
+import { ACCESS_OPERATIONS, ACCESS_SHAPES } from "./operations/access.ts";
 import { CLUSTER_OPERATIONS, CLUSTER_SHAPES } from "./operations/cluster.ts";
 import { KEY_OPERATIONS, KEY_SHAPES } from "./operations/keys.ts";
 import { PROTOCOL_OPERATIONS, PROTOCOL_SHAPES } from "./operations/protocols.ts";
@@ -70,42 +70,12 @@ import { STORE_OPERATIONS, STORE_SHAPES } from "./operations/store.ts";
  */
 export type Shape = string | { readonly [field: string]: string };
 
-/** A group of related operations. Each group is one section of the API reference. */
-export type Subject =
-  | "Keys"
-  | "Transactions"
-  | "Watches"
-  | "Leases"
-  | "Store"
-  | "Cluster"
-  | "Access"
-  | "WebSocket"
-  | "Deno KV";
-
 /** The definition of one API operation: a row of {@linkcode OPERATIONS}. */
 export interface OperationSpec {
   /** The HTTP method of the operation's route. */
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
   /** The URL path. A name in braces, such as `{key}`, is a field of the request. */
   readonly path: string;
-  /** The section of the API reference that lists the operation. */
-  readonly subject: Subject;
-  /**
-   * The permission needed if authentication is enabled: none, any valid token, an administrative
-   * {@linkcode Right}, or access to the keys of the request. With `read or write`, each part of the
-   * request needs the access that it uses. `prevKv` and conditions also need read access.
-   */
-  readonly permission:
-    | "none"
-    | "token"
-    | Right
-    | "read"
-    | "write"
-    | "read and write"
-    | "read or write"
-    | "compaction and write";
-  /** Whether the errors common to operations on the cluster, such as `timeout`, do not apply. */
-  readonly isLocal?: true;
   /** Whether the operation is unavailable over a WebSocket, although it has a JSON `response`. */
   readonly isHttpOnly?: true;
   /** The query parameters. A WebSocket message has path, query, header and body fields in one object. */
@@ -114,10 +84,6 @@ export interface OperationSpec {
   readonly header?: Shape;
   /** The fields in the JSON body. */
   readonly body?: Shape;
-  /** The name of the protobuf message (of Deno's KV Connect protocol) that is the request body. */
-  readonly protobuf?: string;
-  /** Other request headers, which are not fields of the request, each with its description. */
-  readonly otherHeaders?: Readonly<Record<string, string>>;
   /** The shape of the JSON response, if the operation has one. */
   readonly response?: Shape;
   /** The media types other than JSON that the response can have, each with its description. */

@@ -1,6 +1,7 @@
 // Joins the table of operations with their implementations.
 
 import {
+  descriptionOf,
   isSocketOperation,
   KEY_IN_QUERY_PATH,
   OPERATION_NAMES,
@@ -66,7 +67,8 @@ const ROUTES_WITHOUT_ALIASES = OPERATION_NAMES.filter((name): name is NativeOper
   !(name in PROTOCOL_OPERATIONS)
 )
   .map((name): Route => {
-    const { path, subject, permission } = specOf(name);
+    const { path } = specOf(name);
+    const { subject, permission } = descriptionOf(name);
     const method = specOf(name).method.toLowerCase() as Route["method"];
     const schema = IMPLEMENTATIONS[name];
     return { name, method, path, subject, permission, isShort: false, schema };

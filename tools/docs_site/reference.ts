@@ -5,11 +5,11 @@
 
 import { connect } from "@raftkv/client";
 import {
+  descriptionOf,
   type FailureCode,
   FAILURES,
   isSocketOperation,
   OPERATION_NAMES,
-  OPERATION_SUMMARIES,
   type OperationName,
   specOf,
 } from "@raftkv/core/api";
@@ -48,7 +48,7 @@ export async function referenceMarkdown(): Promise<string> {
 }
 
 function routes(): readonly Part[] {
-  const subjects = Map.groupBy(OPERATION_NAMES, (name) => specOf(name).subject);
+  const subjects = Map.groupBy(OPERATION_NAMES, (name) => descriptionOf(name).subject);
   return [
     "## Routes",
     "[HTTP API](http.md) shows how to use these. `/reference` and `/openapi.json` on any node " +
@@ -61,8 +61,8 @@ function routes(): readonly Part[] {
 }
 
 function routeLine(name: OperationName): string {
-  const { method, path, permission } = specOf(name);
-  const summary = OPERATION_SUMMARIES[name];
+  const { method, path } = specOf(name);
+  const { summary, permission } = descriptionOf(name);
   const op = isSocketOperation(name) || name === "watch" ? `; \`${name}\`` : "";
   return `- \`${method} ${path}\` (${permission}${op}): ${summary}`;
 }

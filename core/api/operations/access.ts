@@ -21,8 +21,6 @@ export const ACCESS_OPERATIONS = {
   auth: {
     method: "GET",
     path: "/v1/auth",
-    subject: "Access",
-    permission: "token",
     query: "Timed",
     response: {
       "...": "AuthSettings",
@@ -33,8 +31,6 @@ export const ACCESS_OPERATIONS = {
   configureAuth: {
     method: "POST",
     path: "/v1/auth",
-    subject: "Access",
-    permission: "tokens",
     query: "Timed",
     body: { enabled: "boolean?", audit: "boolean?" },
     response: "Revision",
@@ -42,8 +38,6 @@ export const ACCESS_OPERATIONS = {
   roles: {
     method: "GET",
     path: "/v1/roles",
-    subject: "Access",
-    permission: "tokens",
     query: "Timed",
     response: {
       /** All roles, including the built-in role `root`. */
@@ -53,8 +47,6 @@ export const ACCESS_OPERATIONS = {
   putRole: {
     method: "PUT",
     path: "/v1/roles/{name}",
-    subject: "Access",
-    permission: "tokens",
     query: "Timed",
     body: { read: "string[]?", write: "string[]?", rights: "Right[]?" },
     response: "Revision",
@@ -62,16 +54,12 @@ export const ACCESS_OPERATIONS = {
   deleteRole: {
     method: "DELETE",
     path: "/v1/roles/{name}",
-    subject: "Access",
-    permission: "tokens",
     query: "Timed",
     response: "Revision",
   },
   tokens: {
     method: "GET",
     path: "/v1/tokens",
-    subject: "Access",
-    permission: "tokens",
     query: "Timed",
     response: {
       /** The access tokens that the cluster stores, without their secrets. */
@@ -81,8 +69,6 @@ export const ACCESS_OPERATIONS = {
   createToken: {
     method: "POST",
     path: "/v1/tokens",
-    subject: "Access",
-    permission: "tokens",
     query: "Timed",
     body: { name: "string", roles: "string[]", ttl: "integer?" },
     response: {
@@ -94,8 +80,6 @@ export const ACCESS_OPERATIONS = {
   bindCertificate: {
     method: "POST",
     path: "/v1/certificates",
-    subject: "Access",
-    permission: "tokens",
     query: "Timed",
     body: { name: "string", roles: "string[]", ttl: "integer?", commonName: "string?" },
     response: { "...": "Token & Revision" },
@@ -103,24 +87,18 @@ export const ACCESS_OPERATIONS = {
   revokeToken: {
     method: "DELETE",
     path: "/v1/tokens/{name}",
-    subject: "Access",
-    permission: "tokens",
     query: "Timed",
     response: "Revision",
   },
   auditLog: {
     method: "GET",
     path: "/v1/audit",
-    subject: "Access",
-    permission: "audit",
     query: "Timed",
     media: { "application/x-ndjson": "A line for each change." },
   },
   lastChange: {
     method: "GET",
     path: "/v1/audit/key",
-    subject: "Access",
-    permission: "audit",
     query: { "...": "Key & Timed" },
     response: {
       /** The revision at which the key was last written. */

@@ -5,8 +5,6 @@ export const CLUSTER_OPERATIONS = {
   node: {
     method: "GET",
     path: "/v1/node",
-    subject: "Cluster",
-    permission: "token",
     response: {
       "...": "Revision",
       /** The oldest revision that can still be read; 0 if nothing has been compacted. */
@@ -28,8 +26,6 @@ export const CLUSTER_OPERATIONS = {
   samples: {
     method: "GET",
     path: "/v1/node/samples",
-    subject: "Cluster",
-    permission: "metrics",
     response: {
       /** One sample for about every two seconds of the last five minutes, oldest first. */
       samples: "Sample[]",
@@ -38,8 +34,6 @@ export const CLUSTER_OPERATIONS = {
   clients: {
     method: "GET",
     path: "/v1/node/clients",
-    subject: "Cluster",
-    permission: "tokens",
     response: {
       /** The id of the responding node. */
       nodeId: "string",
@@ -50,8 +44,6 @@ export const CLUSTER_OPERATIONS = {
   status: {
     method: "GET",
     path: "/cluster/status",
-    subject: "Cluster",
-    permission: "token",
     query: "Timed",
     response: {
       /** The id of the cluster, which is the same on all its nodes. */
@@ -87,8 +79,6 @@ export const CLUSTER_OPERATIONS = {
   comparison: {
     method: "GET",
     path: "/cluster/comparison",
-    subject: "Cluster",
-    permission: "snapshots",
     isHttpOnly: true,
     query: "Timed",
     response: "ContentComparison",
@@ -96,16 +86,11 @@ export const CLUSTER_OPERATIONS = {
   leader: {
     method: "GET",
     path: "/cluster/leader",
-    subject: "Cluster",
-    permission: "token",
-    isLocal: true,
     response: "Leader",
   },
   moveLeader: {
     method: "POST",
     path: "/cluster/leader",
-    subject: "Cluster",
-    permission: "members",
     query: "Timed",
     body: {
       /** The id of the new leader; by default the nearest voter whose log is up to date. */
@@ -116,16 +101,12 @@ export const CLUSTER_OPERATIONS = {
   members: {
     method: "GET",
     path: "/cluster/members",
-    subject: "Cluster",
-    permission: "token",
     query: { "...": "Timed", consistency: "Consistency?" },
     response: "Members",
   },
   changeMembers: {
     method: "POST",
     path: "/cluster/members",
-    subject: "Cluster",
-    permission: "members",
     query: "Timed",
     body: {
       /** The nodes to add. Each starts as a learner. */
@@ -148,9 +129,6 @@ export const CLUSTER_OPERATIONS = {
   health: {
     method: "GET",
     path: "/health",
-    subject: "Cluster",
-    permission: "none",
-    isLocal: true,
     isHttpOnly: true,
     response: {
       /** `ok` if the node can serve requests; otherwise `unavailable`, with HTTP status 503. */
@@ -183,18 +161,12 @@ export const CLUSTER_OPERATIONS = {
   livez: {
     method: "GET",
     path: "/livez",
-    subject: "Cluster",
-    permission: "none",
-    isLocal: true,
     isHttpOnly: true,
     response: "Probe",
   },
   readyz: {
     method: "GET",
     path: "/readyz",
-    subject: "Cluster",
-    permission: "none",
-    isLocal: true,
     isHttpOnly: true,
     response: "Probe",
     statuses: { "503": "The node should get no requests." },
@@ -202,8 +174,6 @@ export const CLUSTER_OPERATIONS = {
   metrics: {
     method: "GET",
     path: "/metrics",
-    subject: "Cluster",
-    permission: "metrics",
     media: { "text/plain": "The text format of Prometheus." },
   },
 } as const;

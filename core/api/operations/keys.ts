@@ -5,13 +5,7 @@ export const KEY_OPERATIONS = {
   get: {
     method: "GET",
     path: "/v1/kv/{key}",
-    subject: "Keys",
-    permission: "read",
     query: { "...": "Read", revision: "integer?" },
-    otherHeaders: {
-      "If-Match": "Entity tags: the response is 412 if none of them is that of the key.",
-      "If-None-Match": "Entity tags: the response is 304 if one of them is that of the key.",
-    },
     response: { "...": "KeyValue & Revision" },
     media: { "application/octet-stream": "The bytes of the value." },
     statuses: { "304": "The client has the current value." },
@@ -19,8 +13,6 @@ export const KEY_OPERATIONS = {
   put: {
     method: "PUT",
     path: "/v1/kv/{key}",
-    subject: "Keys",
-    permission: "write",
     query: { "...": "Call", prevKv: "boolean?", lease: "digits?", ttl: "integer?" },
     header: { "...": "Conditions & Idempotent" },
     body: {
@@ -34,8 +26,6 @@ export const KEY_OPERATIONS = {
   delete: {
     method: "DELETE",
     path: "/v1/kv/{key}",
-    subject: "Keys",
-    permission: "write",
     query: { "...": "Call", prevKv: "boolean?" },
     header: { "...": "Conditions & Idempotent" },
     response: {
@@ -47,8 +37,6 @@ export const KEY_OPERATIONS = {
   range: {
     method: "GET",
     path: "/v1/kv",
-    subject: "Keys",
-    permission: "read",
     query: {
       "...": "Range & Read",
       revision: "integer?",
@@ -66,8 +54,6 @@ export const KEY_OPERATIONS = {
   deleteRange: {
     method: "DELETE",
     path: "/v1/kv",
-    subject: "Keys",
-    permission: "write",
     query: { "...": "Range & Call", all: "boolean?", prevKv: "boolean?" },
     header: "Idempotent",
     response: { "...": "Deleted & Revision" },
@@ -75,8 +61,6 @@ export const KEY_OPERATIONS = {
   increment: {
     method: "POST",
     path: "/v1/increment",
-    subject: "Transactions",
-    permission: "read and write",
     query: "Call",
     header: "Idempotent",
     body: { key: "string", delta: "Int64?", min: "Int64?", max: "Int64?" },
@@ -85,8 +69,6 @@ export const KEY_OPERATIONS = {
   txn: {
     method: "POST",
     path: "/v1/txn",
-    subject: "Transactions",
-    permission: "read or write",
     query: "Call",
     header: "Idempotent",
     body: { compare: "unknown[]?", success: "unknown[]?", failure: "unknown[]?" },
@@ -95,8 +77,6 @@ export const KEY_OPERATIONS = {
   watch: {
     method: "GET",
     path: "/v1/watch",
-    subject: "Watches",
-    permission: "read",
     query: {
       "...": "Range & Timed",
       key: "string?",
@@ -104,10 +84,6 @@ export const KEY_OPERATIONS = {
       prevKv: "boolean?",
       only: "'put' | 'delete'?",
       bookmark: "Duration?",
-    },
-    otherHeaders: {
-      "Last-Event-ID":
-        "The revision of the last message that the client has received. Browsers send it.",
     },
     media: {
       "text/event-stream": "Server-sent events: `events`, `bookmark`, `compacted`.",

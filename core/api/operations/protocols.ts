@@ -9,17 +9,11 @@ export const PROTOCOL_OPERATIONS = {
   webSocket: {
     method: "GET",
     path: "/v1/ws",
-    subject: "WebSocket",
-    permission: "none",
-    isLocal: true,
-    otherHeaders: { "Sec-WebSocket-Protocol": "`raftkv.v1`." },
     statuses: { "101": "The connection is a WebSocket from now on." },
   },
   kvConnect: {
     method: "POST",
     path: "/deno/{database}",
-    subject: "Deno KV",
-    permission: "token",
     isHttpOnly: true,
     body: {
       /** The versions of the KV Connect protocol that the client supports. */
@@ -41,38 +35,26 @@ export const PROTOCOL_OPERATIONS = {
   snapshotRead: {
     method: "POST",
     path: "/deno/{database}/snapshot_read",
-    subject: "Deno KV",
-    permission: "read",
     query: "Timed",
-    protobuf: "SnapshotRead",
     media: { "application/x-protobuf": "A `SnapshotReadOutput`." },
   },
   atomicWrite: {
     method: "POST",
     path: "/deno/{database}/atomic_write",
-    subject: "Deno KV",
-    permission: "read or write",
     query: "Timed",
     header: "Idempotent",
-    protobuf: "AtomicWrite",
     media: { "application/x-protobuf": "An `AtomicWriteOutput`." },
   },
   dryRun: {
     method: "POST",
     path: "/deno/{database}/dry_run",
-    subject: "Deno KV",
-    permission: "read or write",
     query: "Timed",
-    protobuf: "AtomicWrite",
     media: { "application/x-protobuf": "An empty message." },
   },
   watchKeys: {
     method: "POST",
     path: "/deno/{database}/watch",
-    subject: "Deno KV",
-    permission: "read",
     query: "Timed",
-    protobuf: "Watch",
     media: { "application/octet-stream": "Each `WatchOutput`, after its length in four bytes." },
   },
 } as const;

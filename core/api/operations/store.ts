@@ -6,8 +6,6 @@ export const STORE_OPERATIONS = {
   folder: {
     method: "GET",
     path: "/v1/folder",
-    subject: "Keys",
-    permission: "read",
     query: {
       "...": "Scan & Paged & Folders",
       /** Whether to return the sizes of each folder. The node must then read all keys in them. */
@@ -24,8 +22,6 @@ export const STORE_OPERATIONS = {
   sizes: {
     method: "GET",
     path: "/v1/sizes",
-    subject: "Keys",
-    permission: "read",
     query: { "...": "Scan & Folders" },
     response: {
       /** `earliestMs`: The history's start, in ms since 1970. Keys without `timeMs` are older. */
@@ -41,8 +37,6 @@ export const STORE_OPERATIONS = {
   search: {
     method: "GET",
     path: "/v1/search",
-    subject: "Keys",
-    permission: "read",
     query: {
       "...": "Scan & Paged",
       /** The string to find, compared by bytes. Deno KV data is also searched in decoded form. */
@@ -59,8 +53,6 @@ export const STORE_OPERATIONS = {
   changes: {
     method: "GET",
     path: "/v1/changes",
-    subject: "Keys",
-    permission: "read",
     query: "Scan",
     response: {
       "...": "Revision",
@@ -73,8 +65,6 @@ export const STORE_OPERATIONS = {
   diff: {
     method: "GET",
     path: "/v1/diff",
-    subject: "Keys",
-    permission: "read",
     query: {
       "...": "Scan",
       /** The earlier of the two revisions to compare. */
@@ -85,8 +75,6 @@ export const STORE_OPERATIONS = {
   history: {
     method: "GET",
     path: "/v1/history",
-    subject: "Keys",
-    permission: "read",
     query: { "...": "Read", key: "string", revision: "integer?", limit: "integer?" },
     response: {
       "...": "Revision",
@@ -101,8 +89,6 @@ export const STORE_OPERATIONS = {
   revisionAt: {
     method: "GET",
     path: "/v1/revision",
-    subject: "Store",
-    permission: "token",
     query: { "...": "Read", timeMs: "integer?", agoMs: "integer?" },
     response: {
       /** The revision that was current at the requested time. */
@@ -114,8 +100,6 @@ export const STORE_OPERATIONS = {
   leaseGrant: {
     method: "POST",
     path: "/v1/leases",
-    subject: "Leases",
-    permission: "write",
     query: "Call",
     header: "Idempotent",
     body: { ttl: "integer", lease: "digits?" },
@@ -124,8 +108,6 @@ export const STORE_OPERATIONS = {
   leaseKeepAlive: {
     method: "POST",
     path: "/v1/leases/{lease}/keepalive",
-    subject: "Leases",
-    permission: "write",
     query: "Call",
     header: "Idempotent",
     response: "Lease",
@@ -133,8 +115,6 @@ export const STORE_OPERATIONS = {
   leaseRevoke: {
     method: "DELETE",
     path: "/v1/leases/{lease}",
-    subject: "Leases",
-    permission: "write",
     query: "Call",
     header: "Idempotent",
     response: {
@@ -148,8 +128,6 @@ export const STORE_OPERATIONS = {
   leaseTimeToLive: {
     method: "GET",
     path: "/v1/leases/{lease}",
-    subject: "Leases",
-    permission: "read",
     query: "Read",
     response: {
       "...": "Lease",
@@ -162,8 +140,6 @@ export const STORE_OPERATIONS = {
   leases: {
     method: "GET",
     path: "/v1/leases",
-    subject: "Leases",
-    permission: "read",
     query: { "...": "Read", after: "digits?", limit: "integer?" },
     response: {
       "...": "Revision",
@@ -176,8 +152,6 @@ export const STORE_OPERATIONS = {
   compact: {
     method: "POST",
     path: "/v1/compact",
-    subject: "Store",
-    permission: "compaction",
     query: "Call",
     header: "Idempotent",
     body: { revision: "integer" },
@@ -190,8 +164,6 @@ export const STORE_OPERATIONS = {
   raiseRevision: {
     method: "POST",
     path: "/v1/raise-revision",
-    subject: "Store",
-    permission: "compaction and write",
     query: "Call",
     body: { revision: "integer" },
     response: {
@@ -203,8 +175,6 @@ export const STORE_OPERATIONS = {
   openSession: {
     method: "POST",
     path: "/sessions",
-    subject: "Store",
-    permission: "token",
     query: "Timed",
     response: {
       "...": "Revision",
@@ -215,8 +185,6 @@ export const STORE_OPERATIONS = {
   snapshot: {
     method: "GET",
     path: "/v1/snapshot",
-    subject: "Store",
-    permission: "snapshots",
     query: {
       "...": "Timed",
       /** With `stale`, the node needs no majority, and marks the backup as possibly stale. */
@@ -227,8 +195,6 @@ export const STORE_OPERATIONS = {
   takeSnapshot: {
     method: "POST",
     path: "/v1/snapshot",
-    subject: "Store",
-    permission: "snapshots",
     isHttpOnly: true,
     query: "Timed",
     response: {

@@ -11,7 +11,7 @@ import { assertDeclared } from "../response_schema.ts";
 import { sampleRequest } from "../../support/harness/operations/sample_request.ts";
 import { heavy } from "../../support/heavy.ts";
 
-const { OPERATION_NAMES, specOf } = api;
+const { descriptionOf, OPERATION_NAMES, specOf } = api;
 
 Deno.test("the operations table has no duplicate name or route, and matches the HTTP and WebSocket operations", () => {
   for (const suffix of ["_OPERATIONS", "_SHAPES"]) {
@@ -71,8 +71,8 @@ const REQUESTS = [
     const { path, query, ...init } = sampleRequest(route, "a");
     return { op: route.name, target: `${path}?${new URLSearchParams(query)}`, ...init };
   }),
-  ...OPERATION_NAMES.filter((op) => specOf(op).subject === "Deno KV").map((op) => {
-    const message = MESSAGES[specOf(op).protobuf ?? ""] ?? new Uint8Array();
+  ...OPERATION_NAMES.filter((op) => descriptionOf(op).subject === "Deno KV").map((op) => {
+    const message = MESSAGES[descriptionOf(op).protobuf ?? ""] ?? new Uint8Array();
     return { op, ...httpRequestOf({ op, fields: { database: "default" }, message }) };
   }),
 ];
@@ -90,7 +90,11 @@ Deno.test(
         if (response.ok && specOf(op).response) assertDeclared(op, await response.json());
         else await response.body?.cancel();
         const isAllowed = response.status !== 401 && response.status !== 403;
-        assertEquals(isAllowed, granted.includes(specOf(op).permission), `${op} with ${granted}`);
+        assertEquals(
+          isAllowed,
+          granted.includes(descriptionOf(op).permission),
+          `${op} with ${granted}`,
+        );
       }
     };
     await assertOpens("rkv_wrong", ["none"]);
