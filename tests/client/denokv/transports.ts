@@ -4,6 +4,7 @@
 import { assertGreater } from "@std/assert";
 import { type DenoKv, KvError, openKv, type OpenKvOptions } from "@raftkv/denokv";
 import { type EmbeddedDenoKv, type EmbeddedDenoKvOptions, RaftKV } from "@raftkv/embed";
+import type { TlsOptions } from "../../../client/runtime/tls_options.ts";
 import {
   type Intercept,
   type InterceptOptions,
@@ -85,7 +86,7 @@ class SocketTransport implements Transport {
    * or a test's virtual clock would otherwise cause.
    */
   async openKv(options: OpenKvOptions, intercept?: Intercept): Promise<DenoKv> {
-    const open = productionSockets(options.tls);
+    const open = productionSockets(options.tls as TlsOptions | undefined);
     let sent = 0;
     let onCall = () => sent++;
     const kv = await openKv({
