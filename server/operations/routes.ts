@@ -5,6 +5,7 @@ import {
   isSocketOperation,
   KEY_IN_QUERY_PATH,
   OPERATION_NAMES,
+  type OperationDescription,
   type OperationName,
   type OperationSpec,
   PROTOCOL_OPERATIONS,
@@ -30,7 +31,7 @@ import * as write from "./write.ts";
 
 /** One method of one path. */
 export interface Route<Call = ServiceCall>
-  extends Pick<OperationSpec, "path" | "subject" | "permission"> {
+  extends Pick<OperationSpec, "path">, Pick<OperationDescription, "subject" | "permission"> {
   readonly name: OperationName;
   readonly method: Lowercase<OperationSpec["method"]>;
   /** Whether this is the alias of a key route without the prefix `/v1`, such as `/kv/{key}`. */
