@@ -24,13 +24,7 @@ export interface TokenOptions extends RequestOptions {
   readonly ttl?: number | undefined;
 }
 
-const TOKEN_OPTIONS: OptionNames<TokenOptions> = {
-  roles: true,
-  ttl: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
-};
+const TOKEN_OPTIONS: OptionNames<TokenOptions> = { roles: true, ttl: true, ...REQUEST_OPTIONS };
 
 /** The options of a token that is bound to client certificates instead of a secret. */
 export interface CertificateOptions extends TokenOptions {
@@ -42,9 +36,7 @@ const CERTIFICATE_OPTIONS: OptionNames<CertificateOptions> = {
   roles: true,
   ttl: true,
   commonName: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
+  ...REQUEST_OPTIONS,
 };
 
 /**

@@ -420,9 +420,7 @@ export type StatelessMethods =
 
 const STATUS_OPTIONS: OptionNames<Parameters<ClusterMethods["status"]>[0]> = {
   compare: "flag",
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
+  ...REQUEST_OPTIONS,
 };
 
 /** Creates the client methods that only send requests, and need no leases, watches or other state. */

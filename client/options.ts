@@ -5,7 +5,7 @@ import type { TokenSource } from "./connection/access_token.ts";
 import type { Fetch } from "./connection/http.ts";
 import type { ClaimOptions } from "./lease/claim.ts";
 import type { OperationFields } from "./wire/operation.ts";
-import type { RequestOptions } from "./request_options.ts";
+import { REQUEST_OPTIONS, type RequestOptions } from "./request_options.ts";
 import { revisionOf, type Seen } from "./txn/compare.ts";
 import { type Selection, SELECTION_OPTIONS } from "./txn/selection.ts";
 import type { OpenSocket } from "./connection/socket.ts";
@@ -135,9 +135,7 @@ export interface ReadOptions extends RequestOptions {
 export const READ_OPTIONS: OptionNames<ReadOptions> = {
   consistency: true,
   revision: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
+  ...REQUEST_OPTIONS,
 };
 
 export const COUNT_OPTIONS: OptionNames<Selection & ReadOptions> = {
@@ -158,22 +156,13 @@ export interface WriteCondition {
 /** The options of {@linkcode Kv.put}: the key's lifetime, a condition, and the request's limits. */
 export interface PutOptions extends RequestOptions, Lifetime, WriteCondition {}
 
-export const PUT_OPTIONS: OptionNames<PutOptions> = {
-  ifUnchanged: true,
-  ttl: true,
-  lease: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
-};
-
 export const UPDATE_OPTIONS: OptionNames<Omit<PutOptions, keyof WriteCondition>> = {
   ttl: true,
   lease: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
+  ...REQUEST_OPTIONS,
 };
+
+export const PUT_OPTIONS: OptionNames<PutOptions> = { ifUnchanged: true, ...UPDATE_OPTIONS };
 
 /** The options of {@linkcode Kv.delete}: a condition, and the request's limits. */
 export interface RemoveOptions extends RequestOptions, WriteCondition {}
@@ -182,17 +171,10 @@ export const INCREMENT_OPTIONS: OptionNames<IncrementBounds & RequestOptions> = 
   delta: true,
   min: true,
   max: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
+  ...REQUEST_OPTIONS,
 };
 
-export const DELETE_OPTIONS: OptionNames<RemoveOptions> = {
-  ifUnchanged: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
-};
+export const DELETE_OPTIONS: OptionNames<RemoveOptions> = { ifUnchanged: true, ...REQUEST_OPTIONS };
 
 /** The greatest number of entries in a page. */
 export const PAGE_SIZE_MAX = 1_000;
@@ -241,13 +223,6 @@ export interface ElectOptions<T = Json> extends ClaimOptions {
   readonly value?: Storable<T>;
 }
 
-export const ELECT_OPTIONS: OptionNames<ElectOptions> = {
-  value: true,
-  ttl: true,
-  signal: true,
-  timeoutMs: true,
-};
-
 /**
  * The options of {@linkcode Kv.lease}: the time to live, and the limits of the request that grants it.
  */
@@ -256,12 +231,7 @@ export interface LeaseOptions extends RequestOptions {
   readonly ttl: number;
 }
 
-export const LEASE_OPTIONS: OptionNames<LeaseOptions> = {
-  ttl: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
-};
+export const LEASE_OPTIONS: OptionNames<LeaseOptions> = { ttl: true, ...REQUEST_OPTIONS };
 
 /** Converts a write condition into the request's `ifMatch` or `ifNoneMatch` field. */
 export function conditionFields(condition: WriteCondition): OperationFields {

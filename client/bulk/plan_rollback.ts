@@ -7,7 +7,13 @@ import { KvError } from "../kv_error.ts";
 import { isClaimKey } from "../lease/claim_keys.ts";
 import { checkOptionNames, checkString, type OptionNames } from "../option_names.ts";
 import { mergeByKey } from "./key_order.ts";
-import { type BulkOptions, forEachConcurrently, KEYS_PER_PAGE_MAX, type Send } from "./send.ts";
+import {
+  BULK_OPTIONS,
+  type BulkOptions,
+  forEachConcurrently,
+  KEYS_PER_PAGE_MAX,
+  type Send,
+} from "./send.ts";
 
 /** The earlier state of a key, to which a rollback restores it. */
 export interface PastEntry {
@@ -47,10 +53,7 @@ const ROLLBACK_OPTIONS: OptionNames<RollbackOptions> = {
   to: true,
   until: true,
   includeLeased: "flag",
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
-  onProgress: true,
+  ...BULK_OPTIONS,
 };
 
 /** The write that rolls one key back. */

@@ -3,7 +3,7 @@
 import type { RequestOf, ResponseOf } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
 import type { OptionNames } from "../option_names.ts";
-import type { RequestOptions } from "../request_options.ts";
+import { REQUEST_OPTIONS, type RequestOptions } from "../request_options.ts";
 
 /** The operations that a rollback or the deletion of a prefix sends. */
 type BulkOperation = "range" | "txn" | "deleteRange" | "leaseTimeToLive";
@@ -22,12 +22,7 @@ export interface BulkOptions extends Omit<RequestOptions, "signal"> {
   readonly onProgress?: (keys: number) => void;
 }
 
-export const BULK_OPTIONS: OptionNames<BulkOptions> = {
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
-  onProgress: true,
-};
+export const BULK_OPTIONS: OptionNames<BulkOptions> = { ...REQUEST_OPTIONS, onProgress: true };
 
 /** The greatest number of keys in one page of a range read. */
 export const KEYS_PER_PAGE_MAX = 1_000;

@@ -1,7 +1,7 @@
 // A lock or a leadership as its holder sees it.
 
 import { asyncMethods, refuseSurplus, syncMethods } from "@raftkv/core/api";
-import type { RequestOptions } from "../request_options.ts";
+import { REQUEST_OPTIONS, type RequestOptions } from "../request_options.ts";
 import { type Compare, HAS_FULL_KEY, when } from "../txn/compare.ts";
 import { ClaimLostError } from "./claim_lost_error.ts";
 import { checkOptionNames, type OptionNames } from "../option_names.ts";
@@ -31,8 +31,7 @@ export interface LockOptions extends ClaimOptions {
   readonly holder?: string;
 }
 
-export const LOCK_OPTIONS: OptionNames<LockOptions> = {
-  holder: true,
+export const CLAIM_OPTIONS: OptionNames<ClaimOptions> = {
   ttl: true,
   signal: true,
   timeoutMs: true,
@@ -40,9 +39,7 @@ export const LOCK_OPTIONS: OptionNames<LockOptions> = {
 
 const RELEASE_OPTIONS: OptionNames<Parameters<Claim["release"]>[0]> = {
   confirm: true,
-  signal: true,
-  timeoutMs: true,
-  requestId: true,
+  ...REQUEST_OPTIONS,
 };
 
 /**

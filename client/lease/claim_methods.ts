@@ -4,13 +4,13 @@ import type { Client } from "../client.ts";
 import { checkKey } from "../kv_error.ts";
 import type { Value } from "../txn/value.ts";
 import { type WatcherContext, watchWithReconnects } from "../watch/watcher.ts";
-import { Claim, LOCK_OPTIONS, type LockOptions } from "./claim.ts";
+import { Claim, CLAIM_OPTIONS, type LockOptions } from "./claim.ts";
 import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "./claim_keys.ts";
 import type { ClaimStore } from "./claim_store.ts";
 import { claim, earliestCreatedEntry, tryClaim } from "./mutex.ts";
 import { leaderChangesOf, leaderFromEntry } from "./observe.ts";
 import { checkOptionNames, checkString, type OptionNames } from "../option_names.ts";
-import { ELECT_OPTIONS, READ_OPTIONS } from "../options.ts";
+import { type ElectOptions, READ_OPTIONS } from "../options.ts";
 
 /** The methods that {@linkcode claimMethods} creates. */
 export type ClaimMethods = Pick<
@@ -18,6 +18,8 @@ export type ClaimMethods = Pick<
   "lock" | "tryLock" | "withLock" | "elect" | "elected" | "observe"
 >;
 
+const LOCK_OPTIONS: OptionNames<LockOptions> = { holder: true, ...CLAIM_OPTIONS };
+const ELECT_OPTIONS: OptionNames<ElectOptions> = { value: true, ...CLAIM_OPTIONS };
 const OBSERVE_OPTIONS: OptionNames<Parameters<Client["observe"]>[1]> = { signal: true };
 
 /** The parts of a client that its lock and election methods use. */

@@ -2,7 +2,7 @@
 
 import { faultOfAll } from "@raftkv/core/api";
 import { checkOptionNames, type OptionNames } from "../option_names.ts";
-import { type Selection, selectionFields } from "./selection.ts";
+import { type Selection, SELECTION_OPTIONS, selectionFields } from "./selection.ts";
 
 /** The keys to delete. A selection that covers every key, such as an empty prefix, is refused. */
 export interface DeleteSelection extends Selection {
@@ -11,9 +11,7 @@ export interface DeleteSelection extends Selection {
 }
 
 const DELETE_SELECTION_OPTIONS: OptionNames<DeleteSelection> = {
-  prefix: "selector",
-  start: "selector",
-  end: "selector",
+  ...SELECTION_OPTIONS,
   all: "flag",
 };
 

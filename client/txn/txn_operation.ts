@@ -2,7 +2,7 @@
 
 import { checkArguments, type Json, type KeyValueJson } from "@raftkv/core/api";
 import { type DeleteSelection, deletionFields } from "./deletion.ts";
-import { type Selection, selectionFields } from "./selection.ts";
+import { type Selection, SELECTION_OPTIONS, selectionFields } from "./selection.ts";
 import type { Kept } from "../wire/raw_json.ts";
 import { type Storable, valueFields } from "./value.ts";
 import { checkOptionNames, type OptionNames } from "../option_names.ts";
@@ -147,9 +147,7 @@ export function range<T = Json>(
 }
 
 const TXN_RANGE_OPTIONS: OptionNames<Parameters<typeof range>[0]> = {
-  prefix: "selector",
-  start: "selector",
-  end: "selector",
+  ...SELECTION_OPTIONS,
   limit: true,
   reverse: "flag",
   keysOnly: true,
