@@ -113,3 +113,12 @@ export function checkKey(key: string): void {
 export function invalidRequestError(code: KvErrorCode, message: string): KvError {
   return new KvError(message, { code, retryable: false, outcome: "not_applied" });
 }
+
+/** Creates the error of a call that may succeed later. */
+export function retryableError(
+  code: KvErrorCode,
+  message: string,
+  { outcome = "not_applied" }: { readonly outcome?: Outcome } = {},
+): KvError {
+  return new KvError(message, { code, retryable: true, outcome });
+}

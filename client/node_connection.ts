@@ -6,7 +6,7 @@
  */
 
 import { type OperationName, type RequestOf, type ResponseOf, specOf } from "@raftkv/core/api";
-import { KvError } from "./kv_error.ts";
+import { KvError, retryableError } from "./kv_error.ts";
 import { type Fetch, readAttemptResult } from "./connection/http.ts";
 import { type PlainTextProofs, withPlainTextCheck } from "./connection/plain_text_check.ts";
 import { parseEndpoint } from "./wire/endpoint_url.ts";
@@ -136,13 +136,6 @@ function isMutatingRequest({ op }: OperationRequest): boolean {
   return specOf(op).method !== "GET";
 }
 
-const NO_RESPONSE_ERROR_FIELDS = {
-  code: "timeout",
-  message: "The node does not respond.",
-  retryable: true,
-  outcome: "unknown",
-} as const;
-
 function throwNoResponse(): never {
-  throw new KvError(NO_RESPONSE_ERROR_FIELDS.message, NO_RESPONSE_ERROR_FIELDS);
+  throw retryableError("timeout", "The node does not respond.", { outcome: "unknown" });
 }

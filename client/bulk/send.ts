@@ -76,11 +76,7 @@ export async function withCombinedOutcome<T>(
     });
   } catch (error) {
     if (!mayBeApplied || !isNotApplied(error)) throw error;
-    throw new KvError(error.message, {
-      code: error.code,
-      retryable: error.retryable,
-      outcome: "unknown",
-    });
+    throw new KvError(error.message, { ...error, outcome: "unknown" });
   }
 }
 

@@ -1,7 +1,7 @@
 // The access token of a client. If the token comes from a function, the client calls that before
 // the first request, and again when a node refuses the token.
 
-import { isErrorLike, KvError } from "../kv_error.ts";
+import { isErrorLike, type KvError, retryableError } from "../kv_error.ts";
 import type { RequestScope } from "../time/request_scope.ts";
 import { sharesWorkBetweenRequests, type Timers } from "../time/timers.ts";
 import type { AttemptFailure } from "./attempt.ts";
@@ -70,8 +70,7 @@ export class AccessToken {
   async load(scope: RequestScope): Promise<void> {
     await this.#renew(scope);
     if (!this.isPending) return;
-    const detail = { code: "timeout", retryable: true, outcome: "not_applied" } as const;
-    throw new KvError("Cannot get the token: The token function has not returned", detail);
+    throw retryableError("timeout", "Cannot get the token: The token function has not returned");
   }
 
   /**

@@ -2,7 +2,7 @@
 
 import { asyncMethods, refuseSurplus } from "@raftkv/core/api";
 import { KeepAlive, type KeepAliveContext, type LeaseTerm } from "./keep_alive.ts";
-import { KvError } from "../kv_error.ts";
+import { KvError, nullOnErrorCode } from "../kv_error.ts";
 import { REQUEST_OPTIONS, type RequestOptions } from "../request_options.ts";
 import { checkOptionNames } from "../option_names.ts";
 
@@ -63,11 +63,7 @@ export class Lease implements AsyncDisposable {
   async revoke(options: RequestOptions = {}): Promise<void> {
     checkOptionNames(options, REQUEST_OPTIONS);
     this.#keepAlive.end(new DOMException("The lease was revoked", "AbortError"));
-    try {
-      await this.#context.revoke(options);
-    } catch (error) {
-      if (!(error instanceof KvError) || error.code !== "lease_not_found") throw error;
-    }
+    await nullOnErrorCode("lease_not_found", this.#context.revoke(options));
   }
 
   /**

@@ -14,7 +14,7 @@ import {
   renewIfLocallyExpired,
   withStoreLostSignal,
 } from "./keep_alive.ts";
-import { appendCause, KvError } from "../kv_error.ts";
+import { appendCause, KvError, retryableError } from "../kv_error.ts";
 import type { LeaseContext } from "./lease.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "../time/request_scope.ts";
@@ -231,11 +231,10 @@ async function waitUntilKeyDeleted(
 }
 
 function queuePositionLostError(key: string): KvError {
-  return new KvError(`Lost the position in the queue: The lease of ${key} ended`, {
-    code: "lease_not_found",
-    retryable: true,
-    outcome: "not_applied",
-  });
+  return retryableError(
+    "lease_not_found",
+    `Lost the position in the queue: The lease of ${key} ended`,
+  );
 }
 
 function lockTimeoutError(
@@ -243,8 +242,7 @@ function lockTimeoutError(
   { isBehind }: { readonly isBehind: boolean },
 ): KvError {
   const why = isBehind ? "Another client holds it" : "The store did not respond";
-  const detail = { code: "timeout", retryable: true, outcome: "not_applied" } as const;
-  return new KvError(`Gave up after ${timeoutMs} ms: ${why}`, detail);
+  return retryableError("timeout", `Gave up after ${timeoutMs} ms: ${why}`);
 }
 
 /** Limits the wait for a lock. Its signal is aborted by the caller's signal, or at the timeout. */

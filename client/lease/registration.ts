@@ -1,7 +1,7 @@
 // Keeps a key in the store for as long as a program runs.
 
 import { asyncMethods, refuseSurplus } from "@raftkv/core/api";
-import { checkKey, KvError } from "../kv_error.ts";
+import { checkKey, KvError, retryableError } from "../kv_error.ts";
 import type { Kv } from "../kv.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { backoffMs } from "../time/backoff.ts";
@@ -368,8 +368,7 @@ function registrationClosedError(): DOMException {
 }
 
 function replacedStoreError(): KvError {
-  const detail = { code: "lease_not_found", retryable: true, outcome: "not_applied" } as const;
-  return new KvError("Cannot keep the lease: Its store was replaced", detail);
+  return retryableError("lease_not_found", "Cannot keep the lease: Its store was replaced");
 }
 
 function keyAlreadyExistsError(key: string, { isOwn }: { readonly isOwn: boolean }): KvError {
@@ -377,9 +376,5 @@ function keyAlreadyExistsError(key: string, { isOwn }: { readonly isOwn: boolean
     ? "This client has registered it already; call set or close of that registration"
     : "Somebody else has created it";
   const message = `Cannot register ${JSON.stringify(key)} until it is deleted or expires: ${cause}`;
-  return new KvError(message, {
-    code: "precondition_failed",
-    retryable: true,
-    outcome: "not_applied",
-  });
+  return retryableError("precondition_failed", message);
 }

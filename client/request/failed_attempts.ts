@@ -2,7 +2,7 @@
 // since the last attempt may have had too little time left.
 
 import type { Outcome } from "@raftkv/core/api";
-import { KvError } from "../kv_error.ts";
+import { KvError, retryableError } from "../kv_error.ts";
 import type { StoreSelector } from "../nodes/store_choice.ts";
 import type { AttemptFailure } from "../connection/attempt.ts";
 
@@ -78,10 +78,8 @@ export function requestTimeoutError(
   outcome: Outcome,
 ): KvError {
   const tries = attempts === 1 ? "one attempt" : `${attempts} attempts`;
-  return new KvError(
-    `Gave up after ${Math.round(timeoutMs)} ms and ${tries}, ${failures.describe()}`,
-    { code: "timeout", retryable: true, outcome },
-  );
+  const message = `Gave up after ${Math.round(timeoutMs)} ms and ${tries}, ${failures.describe()}`;
+  return retryableError("timeout", message, { outcome });
 }
 
 /** Returns the error of a request whose endpoints belong to different clusters. */

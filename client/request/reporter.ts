@@ -2,7 +2,7 @@
 // for as long as it lasts.
 
 import type { AttemptFailure } from "../connection/attempt.ts";
-import { KvError } from "../kv_error.ts";
+import { KvError, retryableError } from "../kv_error.ts";
 import type { Timers } from "../time/timers.ts";
 
 /**
@@ -101,9 +101,10 @@ export function reportableErrorOf(endpoint: string, failure: AttemptFailure): Kv
     ? failure.kind
     : "timeout";
   // The call has not ended, so nothing is known of its outcome.
-  const detail = { code, retryable: true, outcome: "unknown" } as const;
   const hint = NON_TLS_PORT_ERROR_PATTERN.test(failure.message) ? "; the node may expect http" : "";
-  return new KvError(`Cannot use ${endpoint}: ${failure.message}${hint}`, detail);
+  return retryableError(code, `Cannot use ${endpoint}: ${failure.message}${hint}`, {
+    outcome: "unknown",
+  });
 }
 
 /** Whether an error is transient. A conflict over a key is not, since somebody must resolve it. */

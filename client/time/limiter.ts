@@ -1,6 +1,6 @@
 // Runs a limited number of calls at a time. Those of one caller get their slots in the order of their arrival.
 
-import { appendCause, KvError } from "../kv_error.ts";
+import { appendCause, type KvError, retryableError } from "../kv_error.ts";
 import { FairQueue } from "./fair_queue.ts";
 import { onAbort } from "./request_scope.ts";
 import type { Timers } from "./timers.ts";
@@ -25,9 +25,9 @@ interface WaitOptions {
 
 /** Returns the error of a call whose time has ended before it could be sent. */
 export function earlierCallsTimeoutError(timeoutMs: number, cause: Error | undefined): KvError {
-  const error = new KvError(
+  const error = retryableError(
+    "timeout",
     `Gave up after ${Math.round(timeoutMs)} ms: Earlier requests are still waiting for responses`,
-    { code: "timeout", retryable: true, outcome: "not_applied" },
   );
   return appendCause(error, cause);
 }

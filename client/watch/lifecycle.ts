@@ -2,7 +2,7 @@
 
 import type { Outcome } from "@raftkv/core/api";
 import type { Connections } from "../connection/connections.ts";
-import { appendCause, KvError } from "../kv_error.ts";
+import { appendCause, type KvError, retryableError } from "../kv_error.ts";
 import {
   NO_LEADER_FAILURE,
   reportableErrorOf,
@@ -90,8 +90,7 @@ export class MirrorOrRegistrationLifecycle {
   timeoutOf(timeoutMs: number): KvError {
     const { what, outcome } = this.#options;
     const message = `Gave up waiting for the ${what} after ${timeoutMs} ms`;
-    const error = new KvError(message, { code: "timeout", retryable: true, outcome });
-    return appendCause(error, this.#cause());
+    return appendCause(retryableError("timeout", message, { outcome }), this.#cause());
   }
 
   #setTimer(): (() => void) | undefined {

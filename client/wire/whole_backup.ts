@@ -1,7 +1,7 @@
 // Notices a backup that ends early. A proxy can end a response normally although the node has broken it
 // off. The lengths in the file show where it must end (storage/tools/backup.ts).
 
-import { KvError } from "../kv_error.ts";
+import { retryableError } from "../kv_error.ts";
 
 /** The position of the first length, which is that of the whole header. */
 const HEADER_LENGTH_AT = 12;
@@ -33,11 +33,7 @@ export function requireWholeBackup(body: ReadableStream<Uint8Array>): ReadableSt
       flush() {
         if (receivedBytes >= wholeBytes) return;
         const message = `The backup ends early, after ${receivedBytes} bytes: Download it again`;
-        throw new KvError(message, {
-          code: "unrecognized",
-          retryable: true,
-          outcome: "not_applied",
-        });
+        throw retryableError("unrecognized", message);
       },
     }),
   );
