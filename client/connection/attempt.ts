@@ -6,6 +6,7 @@ import type { Timers } from "../time/timers.ts";
 import { type OperationRequest, shouldSendTimeout } from "../wire/operation.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import type { SocketMultiplexer } from "./socket.ts";
+import { isFailureBody } from "../wire/response_checks.ts";
 
 /**
  * The kind of a request. A `write` has an idempotency key. An `idempotent_write` has none, because it
@@ -153,6 +154,13 @@ export const ABORT_REASONS: Readonly<Record<"needless" | "overtaken" | "replaced
 
 /** Sends an operation to one endpoint. It does not reject when the attempt's signal is aborted. */
 export type SendAttempt = (endpoint: string, attempt: Attempt) => Promise<AttemptResult>;
+
+/** Returns the failure that a response without a result means, by its field `error`. */
+export function failureOfResponse(body: unknown, status: number): AttemptFailure {
+  return isFailureBody(body)
+    ? { ...body.error, kind: "responded" }
+    : unrecognizedResponseFailure(status);
+}
 
 /** Returns the failure of a response that is not of this API. */
 export function unrecognizedResponseFailure(status: number): AttemptFailure {

@@ -3,16 +3,15 @@
 import { type OperationName, specOf } from "@raftkv/core/api";
 import { encodeStoreMediaRange } from "@raftkv/core/identity";
 import { type HttpRequest, httpRequestOf } from "../wire/operation.ts";
-import { isFailureBody, tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
+import { tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import { responseSourceOf } from "../wire/response_source.ts";
 import {
   ABORT_REASONS,
   type Attempt,
-  type AttemptFailure,
   type AttemptResult,
+  failureOfResponse,
   noResponseResult,
   serverTimeoutMsOf,
-  unrecognizedResponseFailure,
 } from "./attempt.ts";
 import { classifyNetworkError } from "../wire/network_failure.ts";
 import { adjustFailureForResend } from "./resending.ts";
@@ -120,10 +119,7 @@ export async function readAttemptResult(
   if (body !== undefined && (ok || status in statuses)) {
     return { kind: "success", body, status, from };
   }
-  const failure: AttemptFailure = isFailureBody(body)
-    ? { ...body.error, kind: "responded" }
-    : unrecognizedResponseFailure(status);
-  return { kind: "failure", failure, from };
+  return { kind: "failure", failure: failureOfResponse(body, status), from };
 }
 
 /**

@@ -1,7 +1,7 @@
 // Watches over a WebSocket.
 
 import { isApiErrorObject, isWatchMessage } from "../wire/response_checks.ts";
-import { unrecognizedResponseFailure } from "./attempt.ts";
+import { failureOfResponse, unrecognizedResponseFailure } from "./attempt.ts";
 import { SOCKET_SILENCE_MS_MAX } from "./limits.ts";
 import { TimeLimitExceededError } from "../time/request_scope.ts";
 import type { SocketMessage, SocketMultiplexer } from "./socket.ts";
@@ -83,11 +83,8 @@ async function* messagesOf(
   yield begun;
   if (begun.type === "compacted") return;
   for (let message; (message = await unread.next()) !== null;) {
-    // The token is no longer permitted to watch these keys.
-    if (isApiErrorObject(message.error)) {
-      throw new WatchBroken({ ...message.error, kind: "responded" });
-    }
-    if (!isWatchMessage(message)) throw new WatchBroken(unrecognizedResponseFailure(200));
+    // An error means that the token is no longer permitted to watch these keys.
+    if (!isWatchMessage(message)) throw new WatchBroken(failureOfResponse(message, 200));
     const { leaderId } = connection.from;
     yield message.type === "bookmark" ? { ...message, leaderId } : message;
   }
@@ -106,9 +103,7 @@ function firstWatchMessageOf({ result, error }: SocketMessage): WatchMessage {
     }
     throw new WatchBroken({ ...error, kind: "responded" });
   }
-  const revision = typeof result === "object" && result !== null && "revision" in result
-    ? result.revision
-    : undefined;
+  const { revision } = Object(result);
   if (typeof revision !== "number") throw new WatchBroken(unrecognizedResponseFailure(200));
   return { type: "bookmark", revision: revision - 1 };
 }

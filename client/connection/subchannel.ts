@@ -4,14 +4,12 @@ import { OPERATIONS } from "@raftkv/core/api";
 import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import type { Timers } from "../time/timers.ts";
 import { encodeMessage, type OperationRequest } from "../wire/operation.ts";
-import { isApiErrorObject } from "../wire/response_checks.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import {
-  type AttemptFailure,
   type AttemptResult,
+  failureOfResponse,
   noResponseResult,
   serverTimeoutMsOf,
-  unrecognizedResponseFailure,
 } from "./attempt.ts";
 import { SLOW_RESPONSE_THRESHOLD_MS, TRANSFER_MS_PER_CHARACTER } from "./limits.ts";
 import type { Link, LinkRequest } from "./link.ts";
@@ -331,12 +329,9 @@ function resultOfMessage(
   from: ResponseSource,
 ): AttemptResult | null {
   if (message === null) return noResponseResult({ kind: "lost", message: "The connection broke" });
-  let { result: body, error } = message;
+  let body = message.result;
   if (body === undefined) {
-    const failure: AttemptFailure = isApiErrorObject(error)
-      ? { ...error, kind: "responded" }
-      : unrecognizedResponseFailure(200);
-    return { kind: "failure", failure, from };
+    return { kind: "failure", failure: failureOfResponse(message, 200), from };
   }
   if (operation.message !== undefined) {
     const output: SocketMessage = Object(body);

@@ -1,12 +1,12 @@
 // Watches over HTTP: one line of JSON for each message.
 
-import { isFailureBody, isWatchMessage, tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
+import { isWatchMessage, tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import type { Fetch } from "./http.ts";
 import {
   type AttemptFailure,
   type AttemptResult,
+  failureOfResponse,
   noResponseResult,
-  unrecognizedResponseFailure,
 } from "./attempt.ts";
 import type { HttpChannel } from "./http_channel.ts";
 import { onAbort } from "../time/request_scope.ts";
@@ -70,38 +70,25 @@ export async function* httpWatch(
   const opened = { type: "opened", from: opening.from, isAnnounced: false } as const;
   try {
     if (!response.ok || response.body === null) {
-      const refusal = await watchErrorFromResponse(response);
+      const refusal = tryParseJsonKeepingRaw(await response.text());
       // Yield the node's identity first. If it belongs to another store, its refusal must not end
       // the watch.
       if (opening.from.clusterId !== null) yield opened;
-      throw refusal;
+      throw new WatchBroken(failureOfResponse(refusal, response.status));
     }
     yield opened;
     for await (const line of linesOf(response.body, signal)) {
-      yield parseWatchLine(line, response.status);
+      const message = tryParseJsonKeepingRaw(line);
+      // An error means that the token is no longer permitted to watch these keys.
+      if (!isWatchMessage(message)) {
+        throw new WatchBroken(failureOfResponse(message, response.status));
+      }
+      yield message;
     }
   } catch (error) {
     if (signal.aborted || error instanceof WatchBroken) throw error;
     throw new WatchBroken(classifyNetworkError(error));
   }
-}
-
-async function watchErrorFromResponse(response: Response): Promise<WatchBroken> {
-  const body = tryParseJsonKeepingRaw(await response.text());
-  const isResponse = isFailureBody(body);
-  return new WatchBroken(
-    isResponse
-      ? { ...body.error, kind: "responded" }
-      : unrecognizedResponseFailure(response.status),
-  );
-}
-
-function parseWatchLine(line: string, status: number): WatchMessage {
-  const message = tryParseJsonKeepingRaw(line);
-  if (isWatchMessage(message)) return message;
-  // The token is no longer permitted to watch these keys.
-  if (isFailureBody(message)) throw new WatchBroken({ ...message.error, kind: "responded" });
-  throw new WatchBroken(unrecognizedResponseFailure(status));
 }
 
 async function* linesOf(
