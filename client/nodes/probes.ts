@@ -2,7 +2,7 @@
 
 import type { Attempt, AttemptResult, SendAttempt } from "../connection/attempt.ts";
 import { PROBE_TIMEOUT_MS } from "../connection/limits.ts";
-import { RequestScope, TIMED_OUT } from "../time/request_scope.ts";
+import { RequestScope } from "../time/request_scope.ts";
 import { sharesWorkBetweenRequests, type Timers } from "../time/timers.ts";
 
 const PROBE_REQUESTS = {
@@ -68,11 +68,10 @@ export class Probes {
     try {
       const remainingMs = () => scope.remainingMs;
       const attempt = { ...probe, request: "read", remainingMs, isBackground: true } as const;
-      const result = await scope.limit(
+      return await scope.limit(
         PROBE_TIMEOUT_MS,
         (signal) => send(endpoint, { ...attempt, signal }),
       );
-      return result === TIMED_OUT ? null : result;
     } catch {
       // The client was closed.
       return null;
