@@ -246,32 +246,20 @@ function lockTimeoutError(
 }
 
 /** Limits the wait for a lock. Its signal is aborted by the caller's signal, or at the timeout. */
-class LockWaitScope {
+class LockWaitScope extends RequestScope {
   /** Whether another client was seen ahead in the queue. This chooses the message of the timeout. */
   isBehind = false;
-  readonly #ended = new AbortController();
-  readonly #scope: RequestScope;
   readonly #cancel: () => void;
 
   constructor({ signal, ...options }: ClaimOptions, store: ClaimStore) {
-    const { timers } = store;
-    const timeoutMs = timeoutMsOf(options, Infinity);
-    this.#scope = new RequestScope(timers, Infinity, [signal, this.#ended.signal]);
-    this.#cancel = timers.after(timeoutMs, () => {
-      this.#ended.abort(appendCause(lockTimeoutError(timeoutMs, this), store.waitReason));
+    super(store.timers, timeoutMsOf(options, Infinity), [signal]);
+    this.#cancel = store.timers.after(this.timeoutMs, () => {
+      this.abort(appendCause(lockTimeoutError(this.timeoutMs, this), store.waitReason));
     });
   }
 
-  get signal(): AbortSignal {
-    return this.#scope.signal;
-  }
-
-  async sleep(delayMs: number): Promise<void> {
-    await this.#scope.sleep(delayMs);
-  }
-
-  dispose(): void {
+  override dispose(): void {
     this.#cancel();
-    this.#scope.dispose();
+    super.dispose();
   }
 }

@@ -43,7 +43,6 @@ export class MirrorOrRegistrationLifecycle {
   failure: Error | undefined;
   readonly #context: LifecycleContext;
   readonly #options: LifecycleOptions;
-  readonly #ending = new AbortController();
   readonly #cancelTimer: (() => void) | undefined;
   #hasStarted = false;
 
@@ -51,8 +50,7 @@ export class MirrorOrRegistrationLifecycle {
     this.#context = context;
     this.#options = options;
     this.#cancelTimer = this.#setTimer();
-    const signals = [context.closed, options.signal, this.#ending.signal];
-    this.scope = new RequestScope(context.timers, Infinity, signals);
+    this.scope = new RequestScope(context.timers, Infinity, [context.closed, options.signal]);
     if (this.scope.signal.aborted) this.#onEnd();
     else onAbort(this.scope.signal, () => this.#onEnd());
   }
@@ -83,7 +81,7 @@ export class MirrorOrRegistrationLifecycle {
 
   /** Ends the mirror or registration, by aborting the signal of `scope`. */
   end(reason?: unknown): void {
-    this.#ending.abort(reason);
+    this.scope.abort(reason);
   }
 
   /** Creates the timeout error of a wait, with the likeliest cause attached. */
