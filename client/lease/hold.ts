@@ -46,7 +46,7 @@ export class HeldLockOrLeadership {
     this.token = place.token;
     this.#store = store;
     this.#place = place;
-    this.#lease = store.leaseContext(place.term);
+    this.#lease = store.leases.contextOf(place.term);
     const renew = (options: RequestOptions) =>
       Promise.all([this.#lease.renew(options), this.#read(options)]);
     this.#keepAlive = new KeepAlive(place.term, { ...this.#lease, renew }, {
@@ -128,7 +128,7 @@ export class HeldLockOrLeadership {
       await this.#removeOverwritten(options);
       throw reason;
     }
-    const deleted = await this.#store.revokeOnce(this.#place.term.id, options);
+    const deleted = await this.#store.leases.revokeOnce(this.#place.term.id, options);
     if (deleted !== null && deleted > 0) return;
     const wasOverwritten = await this.#removeOverwritten(options);
     const kind = deleted === null ? "lease_ended" : "deleted";
@@ -174,7 +174,7 @@ export class HeldLockOrLeadership {
       return;
     }
     const limit = { timeoutMs: LOSS_DIAGNOSIS_TIMEOUT_MS, signal: this.#keepAlive.signal };
-    const hasLease = await this.#store.hasLease(term.id, limit).catch(() => true);
+    const hasLease = await this.#store.leases.time(term.id, limit).then(Boolean, () => true);
     this.#keepAlive.end(new ClaimLostError(what, hasLease ? "deleted" : "lease_ended"));
   }
 }

@@ -50,7 +50,7 @@ export async function tryClaim(
 ): Promise<HeldLockOrLeadership | null> {
   const { ttl = TTL_SECONDS_DEFAULT, ...request } = options;
   const refuse = (error: unknown) => Promise.reject(withPermissionAdvice(error, prefix));
-  const term = await store.grant(ttl, request).catch(refuse);
+  const term = await store.leases.grantUnrenewed({ ttl, ...request }).catch(refuse);
   return await acquireOrRevokeLease(store, { term, isBusy }, async (context) => {
     const key = lockKeyForLease(prefix, term);
     const place = { key, value, lease: term.id };
@@ -103,7 +103,11 @@ async function joinQueueAndAcquire(
 ): Promise<HeldLockOrLeadership> {
   const { what, value, options, isBusy = false } = asked;
   const { ttl = TTL_SECONDS_DEFAULT } = options;
-  const term = await store.grant(ttl, { signal: waitLimit.signal, timeoutMs: Infinity });
+  const term = await store.leases.grantUnrenewed({
+    ttl,
+    signal: waitLimit.signal,
+    timeoutMs: Infinity,
+  });
   return await acquireOrRevokeLease(store, { term, isBusy }, async (context) => {
     // Leases do not expire during an outage, so a waiting client keeps its position.
     const waiting = new KeepAlive(term, context, { expiresLocally: false });
@@ -111,7 +115,8 @@ async function joinQueueAndAcquire(
     const request = { signal: scope.signal, timeoutMs: Infinity };
     try {
       const key = lockKeyForLease(prefix, term);
-      const { createRevision: token } = await store.put(key, value, { ...request, lease: term.id });
+      const lease = term.id;
+      const { createRevision: token } = await store.kv.put(key, value, { ...request, lease });
       const revision = await waitUntilFirstInQueue(store, { prefix, term, request, waitLimit });
       const inTime = await renewIfLocallyExpired(waiting.term, context, request);
       return new HeldLockOrLeadership(store, { what, key, token, revision, term: inTime });
@@ -132,7 +137,7 @@ async function acquireOrRevokeLease<Taken extends HeldLockOrLeadership | null>(
   take: (context: LeaseContext) => Promise<Taken>,
 ): Promise<Taken> {
   const lease = term.id;
-  const context = store.leaseContext(term);
+  const context = store.leases.contextOf(term);
   let isHeld = false;
   store.places.add(lease);
   try {
@@ -224,7 +229,7 @@ async function waitUntilKeyDeleted(
   key: string,
   from: { readonly revision: number; readonly signal: AbortSignal },
 ): Promise<void> {
-  for await (const event of store.watch({ key, ...from })) {
+  for await (const event of store.kv.watch({ key, ...from })) {
     if (event.type === "delete") return;
     if (event.type === "reset" && event.entries.length === 0) return;
   }
@@ -254,7 +259,7 @@ class LockWaitScope extends RequestScope {
   constructor({ signal, ...options }: ClaimOptions, store: ClaimStore) {
     super(store.timers, timeoutMsOf(options, Infinity), [signal]);
     this.#cancel = store.timers.after(this.timeoutMs, () => {
-      this.abort(appendCause(lockTimeoutError(this.timeoutMs, this), store.waitReason));
+      this.abort(appendCause(lockTimeoutError(this.timeoutMs, this), store.leases.waitReason));
     });
   }
 

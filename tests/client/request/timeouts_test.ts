@@ -114,7 +114,7 @@ Deno.test("a lock attempt that times out rejects promptly, even if revoking its 
   const time = new VirtualTime();
   const closed = new AbortController().signal;
   const written = { modRevision: 2, version: 1 };
-  const store: Partial<ClaimStore> = {
+  const store = {
     timers: time,
     random: () => 0,
     places: new LeasesToRevokeOnClose({
@@ -123,15 +123,16 @@ Deno.test("a lock attempt that times out rejects promptly, even if revoking its 
       revoke: () => Promise.resolve(),
     }),
     putFirst: () => Promise.resolve(null),
-    grant: () => Promise.resolve({ id: "1", ttl: 3_000, sentMs: 0 }),
-    leaseContext: () => ({
-      timers: time,
-      closed,
-      renew: () => Promise.resolve(),
-      revoke: ({ timeoutMs = Infinity }) =>
-        new Promise((_, reject) => time.after(timeoutMs, () => reject(failed("timeout")))),
-    }),
-    put: () => Promise.resolve({ ...written, createRevision: 2 }),
+    leases: {
+      grantUnrenewed: () => Promise.resolve({ id: "1", ttl: 3_000, sentMs: 0 }),
+      contextOf: () => ({
+        timers: time,
+        closed,
+        renew: () => Promise.resolve(),
+        revoke: ({ timeoutMs = Infinity }) =>
+          new Promise((_, reject) => time.after(timeoutMs, () => reject(failed("timeout")))),
+      }),
+    } satisfies Partial<ClaimStore["leases"]>,
     entries: () =>
       Promise.resolve({
         revision: 2,
@@ -140,15 +141,18 @@ Deno.test("a lock attempt that times out rejects promptly, even if revoking its 
           createRevision: 2,
         }].map((each) => ({ ...written, value: null, ...each })),
       }),
-    // deno-lint-ignore require-yield -- a watch without events
-    async *watch({ signal }) {
-      await new Promise((_, reject) =>
-        signal?.addEventListener("abort", () => reject(signal.reason))
-      );
+    kv: {
+      put: () => Promise.resolve({ ...written, createRevision: 2 }),
+      // deno-lint-ignore require-yield -- a watch without events
+      async *watch({ signal }: { readonly signal?: AbortSignal }) {
+        await new Promise((_, reject) =>
+          signal?.addEventListener("abort", () => reject(signal.reason))
+        );
+      },
     },
   };
   const request = { what: "lock q", value: null, options: { timeoutMs: 100 } };
-  const waiting = claim(store as ClaimStore, "q/", request);
+  const waiting = claim(store as unknown as ClaimStore, "q/", request);
   await time.run(assertRejects(() => waiting, KvError, "Another client holds it"));
   assert(time.nowMs() <= 5_000, `${time.nowMs()} ms`);
 });
