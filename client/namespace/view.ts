@@ -18,7 +18,7 @@ import { type SendTxn, Txn } from "../txn/txn.ts";
 import { incrementFields, incrementResultOf } from "../txn/txn_operation.ts";
 import type { Updater } from "../updater.ts";
 import type { LifecycleContext } from "../watch/lifecycle.ts";
-import { iterateRangeEntries, listWatchedEntries } from "../watch/listing.ts";
+import { iterateRangeEntries, listAllAtOneRevision } from "../watch/listing.ts";
 import { Mirror } from "../watch/mirror.ts";
 import { watch } from "../watch/watcher.ts";
 import { callOf } from "../wire/operation.ts";
@@ -45,7 +45,7 @@ export function createNamespaceView(context: ViewContext, name: string): Namespa
   const watching: LifecycleContext = {
     ...context.watching,
     open: translatedWatch(context.watching.open, translation),
-    list: (watched, limit) => listWatchedEntries(requests.listPage, watched, limit),
+    list: (watched, limit) => listAllAtOneRevision(requests.listPage, watched, limit),
   };
   const view: Namespace = {
     ...requests,

@@ -3,7 +3,7 @@
 import type { Kv } from "../kv.ts";
 import { checkOptionNames } from "../option_names.ts";
 import { LIST_OPTIONS, type ListOptions, PAGE_SIZE_MAX, type ReadOptions } from "../options.ts";
-import { type Selection, selectionFields } from "../txn/selection.ts";
+import { selectionFields } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import { adaptivePageReader, type PageSizingContext } from "./growing_pages.ts";
 import type { WatchOptions } from "./watch_event.ts";
@@ -36,13 +36,16 @@ export async function* iterateRangeEntries<T>(
   }
 }
 
-/** Returns all entries of a selection at one revision. */
+/** Returns all entries of a selection, or of the one key of a watch, at one revision. */
 export async function listAllAtOneRevision(
   listPage: Kv["listPage"],
-  selection: Selection,
-  options: ReadOptions,
+  watched: WatchOptions,
+  options: ReadOptions = {},
 ): Promise<EntriesAtRevision> {
-  const page = { ...options, ...selectionFields(selection), limit: PAGE_SIZE_MAX };
+  const { key, signal } = watched;
+  // Select a single key as a range: no other key sorts between it and the same key plus a zero byte.
+  const range = key === undefined ? selectionFields(watched) : { start: key, end: `${key}\0` };
+  const page = { ...options, ...signal && { signal }, ...range, limit: PAGE_SIZE_MAX };
   const entries: StoredEntry[] = [];
   let { revision, items, cursor } = await listPage(page);
   entries.push(...items);
@@ -51,20 +54,4 @@ export async function listAllAtOneRevision(
     entries.push(...items);
   }
   return { revision, entries };
-}
-
-/** Returns all entries of a watch's keys at one revision. */
-export function listWatchedEntries(
-  listPage: Kv["listPage"],
-  watched: WatchOptions,
-  limit: ReadOptions = {},
-): Promise<EntriesAtRevision> {
-  const { key, signal } = watched;
-  // Select a single key as a range: no other key sorts between it and the same key plus a zero byte.
-  const selection = key === undefined ? watched : { start: key, end: `${key}\0` };
-  return listAllAtOneRevision(
-    listPage,
-    selection,
-    signal === undefined ? limit : { ...limit, signal },
-  );
 }
