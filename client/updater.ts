@@ -16,7 +16,7 @@ import { checkOptionNames } from "./option_names.ts";
 interface UpdaterContext {
   readonly store: Pick<Kv, "get" | "put">;
   /** The prefix that `store` adds to each key, if it is a namespace. */
-  readonly prefix?: string;
+  readonly prefix: string;
   readonly timers: Timers;
   readonly random: () => number;
   /** Returns the reason why the client's requests are being retried, for the message of a timeout. */
@@ -60,24 +60,19 @@ export class Updater {
   readonly #context: UpdaterContext;
   /**
    * For each key that is being updated, the limiter that serializes its updates. Keys include the
-   * prefix.
+   * prefix, since a client shares these with its namespaces.
    */
   readonly #limiters: Map<string, Limiter>;
 
-  constructor(context: UpdaterContext, limiters = new Map<string, Limiter>()) {
+  constructor(context: UpdaterContext, limiters: Map<string, Limiter>) {
     this.#context = context;
     this.#limiters = limiters;
-  }
-
-  /** Returns an updater for a namespace. It shares this updater's per-key limiters. */
-  within(store: UpdaterContext["store"], prefix: string): Updater {
-    return new Updater({ ...this.#context, store, prefix }, this.#limiters);
   }
 
   /** Implements {@linkcode Kv.update}. */
   async update<T>(key: string, change: UpdateCallback<T>, options: PutOptions): Promise<PutAnswer> {
     checkOptionNames(options, UPDATE_OPTIONS);
-    const { timers, closed, waitReason, prefix = "" } = this.#context;
+    const { timers, closed, waitReason, prefix } = this.#context;
     const fullKey = prefix + key;
     const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
     const limiter = this.#limiters.get(fullKey) ??

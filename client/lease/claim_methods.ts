@@ -3,7 +3,7 @@
 import type { Client } from "../client.ts";
 import { checkKey } from "../kv_error.ts";
 import type { Value } from "../txn/value.ts";
-import { type WatcherContext, watchWithReconnects } from "../watch/watcher.ts";
+import { watchWithReconnects } from "../watch/watcher.ts";
 import { Claim, CLAIM_OPTIONS, type LockOptions } from "./claim.ts";
 import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "./claim_keys.ts";
 import type { ClaimStore } from "./claim_store.ts";
@@ -22,17 +22,11 @@ const LOCK_OPTIONS: OptionNames<LockOptions> = { holder: true, ...CLAIM_OPTIONS 
 const ELECT_OPTIONS: OptionNames<ElectOptions> = { value: true, ...CLAIM_OPTIONS };
 const OBSERVE_OPTIONS: OptionNames<Parameters<Client["observe"]>[1]> = { signal: true };
 
-/** The parts of a client that its lock and election methods use. */
-export interface ClaimContext {
-  readonly claims: ClaimStore;
-  readonly watching: WatcherContext;
-}
-
 /**
  * Creates the lock and election methods. They prepend `namePrefix`, which is that of a namespace or
  * empty, to every name.
  */
-export function claimMethods({ claims, watching }: ClaimContext, namePrefix: string): ClaimMethods {
+export function claimMethods(claims: ClaimStore, namePrefix: string): ClaimMethods {
   /**
    * Returns the key prefix of a lock's or election's queue. The name is URL-encoded, so that no
    * queue contains the keys of another.
@@ -77,7 +71,8 @@ export function claimMethods({ claims, watching }: ClaimContext, namePrefix: str
       const { signal } = options;
       const prefix = queueOf(ELECTIONS_PREFIX, name);
       const queue = { ...signal && { signal }, prefix, initial: true, bookmarks: true };
-      return leaderChangesOf(watchWithReconnects({ ...watching, marksRevisions: true }, queue));
+      const context = { ...claims.watching, marksRevisions: true };
+      return leaderChangesOf(watchWithReconnects(context, queue));
     },
   };
 }

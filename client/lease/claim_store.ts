@@ -6,23 +6,11 @@ import type { RequestOptions } from "../request_options.ts";
 import { when, whenCount } from "../txn/compare.ts";
 import { put, remove } from "../txn/txn_operation.ts";
 import type { Value } from "../txn/value.ts";
-import { listAllAtOneRevision } from "../watch/listing.ts";
 import { ClaimWatches } from "./claim_watches.ts";
 import type { Leases } from "./leases.ts";
 import type { LeasesToRevokeOnClose } from "./leases_to_revoke.ts";
 import type { EntriesAtRevision } from "../watch/watcher.ts";
-
-/** The parts of a client that a {@linkcode ClaimStore} uses. */
-interface ClaimStoreContext {
-  readonly kv: Pick<Kv, "put" | "txn" | "listPage" | "watch">;
-  readonly leases: Leases;
-  readonly places: LeasesToRevokeOnClose;
-  readonly timers: Timers;
-  /** Returns random numbers in [0, 1). */
-  readonly random: () => number;
-  /** Whether the client uses WebSockets. */
-  readonly hasSockets: boolean;
-}
+import type { ClientParts } from "../derived_methods.ts";
 
 /** What the locks and elections of one client share, and their requests on a queue. */
 export class ClaimStore {
@@ -31,16 +19,18 @@ export class ClaimStore {
   readonly random: () => number;
   readonly places: LeasesToRevokeOnClose;
   readonly watches: ClaimWatches;
-  readonly kv: ClaimStoreContext["kv"];
+  readonly kv: Pick<Kv, "put" | "txn" | "watch">;
   readonly leases: Leases;
+  readonly watching: ClientParts["watching"];
 
-  constructor({ kv, leases, places, timers, random, hasSockets }: ClaimStoreContext) {
-    this.timers = timers;
-    this.random = random;
+  constructor(kv: ClaimStore["kv"], { leases, places, watching, hasSockets }: ClientParts) {
+    this.timers = watching.timers;
+    this.random = watching.random;
     this.places = places;
     this.watches = new ClaimWatches({ watch: (options) => kv.watch(options), hasSockets });
     this.kv = kv;
     this.leases = leases;
+    this.watching = watching;
   }
 
   /** Puts a key if no key has the prefix, and returns its create revision; otherwise null. */
@@ -64,6 +54,6 @@ export class ClaimStore {
   }
 
   entries(prefix: string, options: RequestOptions): Promise<EntriesAtRevision> {
-    return listAllAtOneRevision((page) => this.kv.listPage(page), { prefix }, options);
+    return this.watching.list({ prefix }, options);
   }
 }

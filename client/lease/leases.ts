@@ -37,14 +37,6 @@ export class Leases {
     this.#context = context;
   }
 
-  /**
-   * Describes the latest failed attempts; undefined if a request has since succeeded, or was
-   * refused for good and certainly not applied.
-   */
-  get waitReason(): Error | undefined {
-    return this.#context.requester.waitReason;
-  }
-
   async grant(options: LeaseOptions): Promise<Lease> {
     checkOptionNames(options, LEASE_OPTIONS);
     return await this.#leaseOf(await this.grantUnrenewed(options), options);

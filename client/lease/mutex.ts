@@ -259,7 +259,7 @@ class LockWaitScope extends RequestScope {
   constructor({ signal, ...options }: ClaimOptions, store: ClaimStore) {
     super(store.timers, timeoutMsOf(options, Infinity), [signal]);
     this.#cancel = store.timers.after(this.timeoutMs, () => {
-      this.abort(appendCause(lockTimeoutError(this.timeoutMs, this), store.leases.waitReason));
+      this.abort(appendCause(lockTimeoutError(this.timeoutMs, this), store.watching.waitReason()));
     });
   }
 

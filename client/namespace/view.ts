@@ -5,79 +5,45 @@
 
 import { refuseSurplus } from "@raftkv/core/api";
 import type { ConnectedClient, Namespace } from "../client.ts";
-import { Collection } from "../collection/collection.ts";
 import { WatchBroken, type WatchOpener } from "../connection/watch_stream.ts";
 import { KvError } from "../kv_error.ts";
-import { type ClaimContext, claimMethods } from "../lease/claim_methods.ts";
-import type { Leases } from "../lease/leases.ts";
-import { Registration } from "../lease/registration.ts";
-import type { Requester } from "../request/requester.ts";
+import { type ClaimMethods, claimMethods } from "../lease/claim_methods.ts";
 import { deletionFields } from "../txn/deletion.ts";
 import { selectionFields, under } from "../txn/selection.ts";
 import { type SendTxn, Txn } from "../txn/txn.ts";
 import { incrementFields, incrementResultOf } from "../txn/txn_operation.ts";
-import type { Updater } from "../updater.ts";
 import type { LifecycleContext } from "../watch/lifecycle.ts";
-import { iterateRangeEntries, listAllAtOneRevision } from "../watch/listing.ts";
-import { Mirror } from "../watch/mirror.ts";
-import { watch } from "../watch/watcher.ts";
+import { listAllAtOneRevision } from "../watch/listing.ts";
 import { callOf } from "../wire/operation.ts";
 import { NamespaceKeyTranslator } from "./translation.ts";
 import { checkOptionNames } from "../option_names.ts";
 import { COUNT_OPTIONS, INCREMENT_OPTIONS, LIST_PAGE_OPTIONS } from "../options.ts";
 import { NAMESPACE_SIGNATURES } from "../signatures.ts";
+import { type ClientParts, type DerivedMethods, withDerivedMethods } from "../derived_methods.ts";
+import type { ClaimStore } from "../lease/claim_store.ts";
 
 /** The parts of a client that its namespace views share. */
-interface ViewContext extends ClaimContext {
+interface ViewContext extends ClientParts {
+  readonly claims: ClaimStore;
   readonly kv: Omit<ConnectedClient, "namespace">;
-  readonly requester: Requester;
-  readonly leases: Leases;
-  readonly updater: Updater;
-  readonly watching: LifecycleContext;
 }
 
 /** Creates the view of a namespace. It holds nothing that would have to be closed. */
 export function createNamespaceView(context: ViewContext, name: string): Namespace {
-  const { kv, requester, leases, claims: { places } } = context;
   const translation = new NamespaceKeyTranslator(name);
   const requests = createNamespacedKvMethods(context, translation);
-  const updater = context.updater.within(requests, translation.prefix.text);
   const watching: LifecycleContext = {
     ...context.watching,
     open: translatedWatch(context.watching.open, translation),
     list: (watched, limit) => listAllAtOneRevision(requests.listPage, watched, limit),
   };
-  const view: Namespace = {
-    ...requests,
-    ...claimMethods(context, translation.prefix.text),
-    lease: (options) => kv.lease(options),
-    adoptLease: (id, options) => kv.adoptLease(id, options),
-    update: (key, change, options = {}) => updater.update(key, change, options),
-    list: (options = {}) =>
-      iterateRangeEntries({ listPage: requests.listPage, timing: watching }, options),
-    watch: (options = {}) => watch(watching, options, (asked) => requester.holdWrites(asked)),
-    mirror: (prefix, options) => Mirror.open(watching, { prefix, options }),
-    register: (key, value, options = {}) =>
-      Registration.open({ ...watching, kv: requests, leases, places }, { key, value, options }),
-    collection: (prefix, schema, options) =>
-      new Collection(view, prefix, { schema, options, watching }),
-  };
-  return refuseSurplus(view, NAMESPACE_SIGNATURES);
+  const prefix = translation.prefix.text;
+  const basic = { ...requests, ...claimMethods(context.claims, prefix) };
+  const view = withDerivedMethods(basic, { ...context, watching, prefix });
+  return refuseSurplus<Namespace>(view, NAMESPACE_SIGNATURES);
 }
 
-type NamespacedKvMethods = Pick<
-  Namespace,
-  | "get"
-  | "put"
-  | "delete"
-  | "increment"
-  | "listPage"
-  | "count"
-  | "deleteRange"
-  | "deletePrefix"
-  | "txn"
-  | "leaseTime"
->;
+type NamespacedKvMethods = Omit<Namespace, keyof DerivedMethods | keyof ClaimMethods>;
 
 function createNamespacedKvMethods(
   { kv, requester }: ViewContext,
@@ -126,6 +92,8 @@ function createNamespacedKvMethods(
     deletePrefix: async (relative, options) =>
       await kv.deletePrefix(prefix.add(under(relative).prefix!), options).catch(rethrow),
     txn: () => new Txn(sendTxn, { compares: [], then: [], else: [] }),
+    lease: (options) => kv.lease(options),
+    adoptLease: (id, options) => kv.adoptLease(id, options),
     async leaseTime(id, options) {
       const time = await kv.leaseTime(id, options);
       if (time === null) return null;

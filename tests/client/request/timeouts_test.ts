@@ -122,6 +122,7 @@ Deno.test("a lock attempt that times out rejects promptly, even if revoking its 
       lastUnknownMs: () => -Infinity,
       revoke: () => Promise.resolve(),
     }),
+    watching: { waitReason: () => undefined },
     putFirst: () => Promise.resolve(null),
     leases: {
       grantUnrenewed: () => Promise.resolve({ id: "1", ttl: 3_000, sentMs: 0 }),
