@@ -93,13 +93,14 @@ export function whenCount(selection: Selection): Countable {
   checkOptionNames(selection, SELECTION_OPTIONS);
   const keys = selectionFields(selection);
   return refuseSurplus<Countable>({
-    is: (result, value) => compareFromJson({ ...keys, target: "count", result, value }),
+    is: (result, value) => ({ json: { ...keys, target: "count", result, value } }),
   }, syncMethods(2, "is"));
 }
 
 function createConditionBuilder(keys: Readonly<Record<string, unknown>> | Selection): Comparable {
-  const of = (target: string) => (result: Relation, value: unknown) =>
-    compareFromJson({ ...keys, target, result, value });
+  const of = (target: string) => (result: Relation, value: unknown) => ({
+    json: { ...keys, target, result, value },
+  });
   const isMissing = () => of("version")("=", 0);
   return refuseSurplus<Comparable>({
     exists: () => of("version")(">", 0),
@@ -108,8 +109,9 @@ function createConditionBuilder(keys: Readonly<Record<string, unknown>> | Select
       const revision = revisionOf(seen);
       return revision === null ? isMissing() : of("mod")("=", revision);
     },
-    value: (result, value) =>
-      compareFromJson({ ...keys, target: "value", result, ...valueFields(value) }),
+    value: (result, value) => ({
+      json: { ...keys, target: "value", result, ...valueFields(value) },
+    }),
     modRevision: of("mod"),
     createRevision: of("create"),
     version: of("version"),
@@ -122,7 +124,3 @@ const COMPARABLE_SIGNATURES = {
   ...syncMethods(1, "isUnchanged"),
   ...syncMethods(2, "value", "modRevision", "createRevision", "version", "lease"),
 };
-
-function compareFromJson(json: Readonly<Record<string, unknown>>): Compare {
-  return { json };
-}

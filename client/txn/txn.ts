@@ -74,9 +74,7 @@ export type SendTxn = (fields: TxnFields, options: RequestOptions) => Promise<Tx
  */
 export class Txn<Then extends Operations = readonly [], Else extends Operations = readonly []> {
   readonly #send: SendTxn;
-  readonly #compares: readonly Compare[];
-  readonly #then: Then;
-  readonly #else: Else;
+  readonly #parts: ConstructorParameters<typeof Txn<Then, Else>>[1];
 
   /**
    * Creates a transaction.
@@ -89,9 +87,7 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
     readonly else: Else;
   }) {
     this.#send = send;
-    this.#compares = parts.compares;
-    this.#then = parts.then;
-    this.#else = parts.else;
+    this.#parts = parts;
   }
 
   /**
@@ -105,7 +101,8 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
    * ```
    */
   if(...compares: readonly Compare[]): Txn<Then, Else> {
-    return this.#with({ compares: [...this.#compares, ...compares] });
+    const parts = this.#parts;
+    return new Txn(this.#send, { ...parts, compares: [...parts.compares, ...compares] });
   }
 
   /**
@@ -123,8 +120,10 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
    */
   then<const Ops extends Operations>(...operations: Ops): Txn<readonly [...Then, ...Ops], Else> {
     const [first, second] = operations as readonly unknown[];
-    if (typeof first !== "function") return this.#with({ then: [...this.#then, ...operations] });
-    return this.commit().then(first as never, second as never) as never;
+    if (typeof first === "function") {
+      return this.commit().then(first as never, second as never) as never;
+    }
+    return new Txn(this.#send, { ...this.#parts, then: [...this.#parts.then, ...operations] });
   }
 
   /**
@@ -138,7 +137,7 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
    * ```
    */
   else<const Ops extends Operations>(...operations: Ops): Txn<Then, readonly [...Else, ...Ops]> {
-    return this.#with({ else: [...this.#else, ...operations] });
+    return new Txn(this.#send, { ...this.#parts, else: [...this.#parts.else, ...operations] });
   }
 
   /**
@@ -155,30 +154,17 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
   async commit(options: RequestOptions = {}): Promise<TxnResult<Then, Else>> {
     checkOptionNames(options, REQUEST_OPTIONS);
     const response = await this.#send({
-      compare: this.#compares.map(jsonOf),
-      success: this.#then.map(jsonOf),
-      failure: this.#else.map(jsonOf),
+      compare: this.#parts.compares.map(jsonOf),
+      success: this.#parts.then.map(jsonOf),
+      failure: this.#parts.else.map(jsonOf),
     }, options);
     const { succeeded, revision, responses } = response;
-    const operations: Operations = succeeded ? this.#then : this.#else;
+    const operations: Operations = succeeded ? this.#parts.then : this.#parts.else;
     const results = operations.map(({ read }, at) => {
       const [response] = Object.values(responses[at] ?? {});
       return read(response as never);
     });
     return { succeeded, results, revision } as unknown as TxnResult<Then, Else>;
-  }
-
-  #with<NewThen extends Operations = Then, NewElse extends Operations = Else>(changes: {
-    readonly compares?: readonly Compare[];
-    readonly then?: NewThen;
-    readonly else?: NewElse;
-  }): Txn<NewThen, NewElse> {
-    const { compares = this.#compares, then = this.#then, else: otherwise = this.#else } = changes;
-    return new Txn(this.#send, {
-      compares,
-      then: then as NewThen,
-      else: otherwise as NewElse,
-    });
   }
 }
 

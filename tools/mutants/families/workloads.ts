@@ -138,9 +138,10 @@ export const WORKLOADS: readonly Mutant[] = [
     bug: "a client sends the operations of a long transaction one by one",
     file: "client/txn/txn.ts",
     anchor: "const response = await this.#send({",
-    replacement: `if (this.#then.length > 2) {
-      await this.#with({ then: this.#then.slice(0, 1) }).commit(options);
-      return this.#with({ then: this.#then.slice(1) }).commit(options) as never;
+    replacement: `if (this.#parts.then.length > 2) {
+      const only = (then: Operations) => new Txn(this.#send, { ...this.#parts, then });
+      await only(this.#parts.then.slice(0, 1)).commit(options);
+      return only(this.#parts.then.slice(1)).commit(options) as never;
     }
     const response = await this.#send({`,
     killer: nodeSeeds(["I30"], { ...SHORT, only: ["transactions"] }),
