@@ -1,13 +1,6 @@
 // The methods of the client that browse the store and operate the cluster.
 
-import {
-  type Json,
-  type OperationName,
-  type RequestOf,
-  type ResponseOf,
-  specOf,
-  type TypeOf,
-} from "@raftkv/core/api";
+import type { Json, OperationName, RequestOf, ResponseOf, TypeOf } from "@raftkv/core/api";
 import {
   applyRollback,
   type BulkOptions,
@@ -20,7 +13,7 @@ import {
   type Send,
 } from "./bulk/mod.ts";
 import type { ClusterMethods } from "./cluster.ts";
-import { type Call, callOf } from "./wire/operation.ts";
+import { type Call, callOf, isWrite } from "./wire/operation.ts";
 import { requireWholeBackup } from "./wire/whole_backup.ts";
 import type { Requester } from "./request/requester.ts";
 import type { Elected, Kv } from "./kv.ts";
@@ -436,7 +429,7 @@ export function statelessMethods(requester: Requester): StatelessMethods {
   };
   // The signal ends a bulk operation only between two requests, so that its outcome is known.
   const sender = ({ timeoutMs, requestId }: BulkOptions = {}): Send => (op, fields) =>
-    requester[specOf(op).method === "GET" ? "read" : "write"](
+    requester[isWrite(op) ? "write" : "read"](
       callOf(op, fields),
       { timeoutMs, requestId } as RequestOptions,
     );

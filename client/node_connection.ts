@@ -5,12 +5,12 @@
  * @module
  */
 
-import { type OperationName, type RequestOf, type ResponseOf, specOf } from "@raftkv/core/api";
+import type { OperationName, RequestOf, ResponseOf } from "@raftkv/core/api";
 import { KvError, retryableError } from "./kv_error.ts";
 import { type Fetch, readAttemptResult } from "./connection/http.ts";
 import { type PlainTextProofs, withPlainTextCheck } from "./connection/plain_text_check.ts";
 import { parseEndpoint } from "./wire/endpoint_url.ts";
-import { callOf, httpRequestOf, type OperationRequest } from "./wire/operation.ts";
+import { callOf, httpRequestOf, isWrite, type OperationRequest } from "./wire/operation.ts";
 import { adjustFailureForResend } from "./connection/resending.ts";
 import { writeOutcomeOf } from "./connection/attempt.ts";
 import { nonResendingFetch } from "./runtime/choice.ts";
@@ -99,7 +99,7 @@ export class NodeConnection {
   ): Promise<Response> {
     const { token, timeoutMs } = this.#options;
     const { target, ...init } = httpRequestOf(operation, { isKeyInQuery: true });
-    const send = isMutatingRequest(operation) ? fetchOnce ?? globalFetch : globalFetch;
+    const send = isWrite(operation.op) ? fetchOnce ?? globalFetch : globalFetch;
     const check = {
       ask: globalFetch,
       endpoints: [this.#endpoint],
@@ -125,15 +125,11 @@ async function readBodyOrThrowFailure(
   // A proxy may respond in the node's place.
   if (failure.kind !== "responded") throwNoResponse();
   const hasIdempotencyKey = operation.fields["idempotencyKey"] !== undefined;
-  const mayBeResent = fetchOnce === null && isMutatingRequest(operation);
+  const mayBeResent = fetchOnce === null && isWrite(operation.op);
   const outcome = writeOutcomeOf(
     mayBeResent ? adjustFailureForResend(failure, { hasIdempotencyKey }) : failure,
   );
   throw new KvError(failure.message, { ...failure, outcome });
-}
-
-function isMutatingRequest({ op }: OperationRequest): boolean {
-  return specOf(op).method !== "GET";
 }
 
 function throwNoResponse(): never {

@@ -4,7 +4,7 @@ import type { OperationName, RequestOf } from "@raftkv/core/api";
 import { checkOptionNames } from "./option_names.ts";
 import { REQUEST_OPTIONS, type RequestOptions } from "./request_options.ts";
 import { SELECTION_OPTIONS } from "./txn/selection.ts";
-import { httpFieldLocationsOf } from "./wire/operation.ts";
+import { declaredFieldsOf } from "./wire/operation.ts";
 
 /** The fields that the client sets itself, or never. */
 const CLIENT_FIELDS: readonly string[] = [
@@ -24,9 +24,7 @@ export function operationFieldsOf<Name extends OperationName>(
   op: Name,
   options: RequestOptions,
 ): RequestOf<Name> {
-  const names = [...httpFieldLocationsOf(op).keys()].filter((name) =>
-    !CLIENT_FIELDS.includes(name)
-  );
+  const names = [...declaredFieldsOf(op).keys()].filter((name) => !CLIENT_FIELDS.includes(name));
   const kinds = names.map((name) => [name, name in SELECTION_OPTIONS ? "selector" : true]);
   checkOptionNames(options, { ...Object.fromEntries(kinds), ...REQUEST_OPTIONS });
   const fields = Object.entries(options).filter(([name]) => names.includes(name));

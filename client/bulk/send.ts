@@ -4,6 +4,7 @@ import type { RequestOf, ResponseOf } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
 import type { OptionNames } from "../option_names.ts";
 import { REQUEST_OPTIONS, type RequestOptions } from "../request_options.ts";
+import { isWrite } from "../wire/operation.ts";
 
 /** The operations that a rollback or the deletion of a prefix sends. */
 type BulkOperation = "range" | "txn" | "deleteRange" | "leaseTimeToLive";
@@ -67,10 +68,10 @@ export async function withCombinedOutcome<T>(
     return await work(async (op, fields) => {
       try {
         const response = await send(op, fields);
-        mayBeApplied ||= IS_WRITE_BY_OPERATION[op];
+        mayBeApplied ||= isWrite(op);
         return response;
       } catch (error) {
-        mayBeApplied ||= IS_WRITE_BY_OPERATION[op] && !isNotApplied(error);
+        mayBeApplied ||= isWrite(op) && !isNotApplied(error);
         throw error;
       }
     });
@@ -79,10 +80,3 @@ export async function withCombinedOutcome<T>(
     throw new KvError(error.message, { ...error, outcome: "unknown" });
   }
 }
-
-const IS_WRITE_BY_OPERATION: Readonly<Record<BulkOperation, boolean>> = {
-  range: false,
-  txn: true,
-  deleteRange: true,
-  leaseTimeToLive: false,
-};

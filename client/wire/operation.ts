@@ -1,11 +1,11 @@
 // Builds calls and their HTTP requests from the table of operations.
 
 import {
-  type FieldLocation,
   headerName,
   isSocketOperation,
   KEY_IN_QUERY_PATH,
   type OperationName,
+  type RequestField,
   requestFieldsOf,
   type RequestOf,
   type ResponseOf,
@@ -116,7 +116,7 @@ export function shouldSendTimeout(op: OperationName, limitMs: number): boolean {
   // wait.
   return op === "status"
     ? limitMs < STATUS_TIMEOUT_MS_DEFAULT
-    : httpFieldLocationsOf(op).has("timeout");
+    : declaredFieldsOf(op).has("timeout");
 }
 
 /** An HTTP request without its endpoint. */
@@ -144,7 +144,7 @@ export function httpRequestOf(
   let { path } = spec;
   for (const [name, value] of Object.entries(fields)) {
     if (value === undefined) continue;
-    const location = httpFieldLocationsOf(op).get(name) ?? "query";
+    const location = declaredFieldsOf(op).get(name)?.location ?? "query";
     if (name === "requestId") headers["x-request-id"] = String(value);
     else if (location === "header") {
       headers[headerName(name).toLowerCase()] = formatEntityTagOrText(value);
@@ -167,13 +167,16 @@ export function httpRequestOf(
   return { ...head, body };
 }
 
-const fieldLocationsCache: Partial<Record<OperationName, ReadonlyMap<string, FieldLocation>>> = {};
+/** Whether an operation may change anything. */
+export function isWrite(op: OperationName): boolean {
+  return specOf(op).method !== "GET";
+}
 
-/** Returns where each field of an operation goes in an HTTP request: path, query, header or body. */
-export function httpFieldLocationsOf(op: OperationName): ReadonlyMap<string, FieldLocation> {
-  return fieldLocationsCache[op] ??= new Map(
-    requestFieldsOf(op).map((each) => [each.name, each.location]),
-  );
+const fieldsCache: Partial<Record<OperationName, ReadonlyMap<string, RequestField>>> = {};
+
+/** Returns the fields of an operation's request, by name. */
+export function declaredFieldsOf(op: OperationName): ReadonlyMap<string, RequestField> {
+  return fieldsCache[op] ??= new Map(requestFieldsOf(op).map((each) => [each.name, each]));
 }
 
 /** Returns a revision as an entity tag, and other values unchanged. */

@@ -4,19 +4,12 @@
 // both. So the fields outside the body must have types that mean the same either way. A body is the
 // same JSON on every transport. Whether a value is in range is left to the node.
 
-import {
-  isRequestId,
-  type OperationName,
-  type RequestField,
-  requestFieldsOf,
-} from "@raftkv/core/api";
+import { isRequestId, type RequestField } from "@raftkv/core/api";
 import { checkKey, invalidRequestError } from "../kv_error.ts";
-import { KEY_BYTES_MAX, type OperationRequest } from "./operation.ts";
+import { declaredFieldsOf, KEY_BYTES_MAX, type OperationRequest } from "./operation.ts";
 
 /** The fields that return a node's own text to it. That text may name a key of etcd that is not UTF-8. */
 const PAGE_POSITIONS: readonly string[] = ["cursor", "startAfter", "endBefore"];
-
-const fieldsCache: Partial<Record<OperationName, ReadonlyMap<string, RequestField>>> = {};
 
 /**
  * Checks the fields of a request against the table of operations.
@@ -30,9 +23,7 @@ export function checkRequest({ op, fields }: OperationRequest, requestId?: strin
       "Invalid requestId: Expected 1 to 128 visible ASCII characters",
     );
   }
-  const declared = fieldsCache[op] ??= new Map(
-    requestFieldsOf(op).map((each) => [each.name, each]),
-  );
+  const declared = declaredFieldsOf(op);
   for (const name in fields) {
     const [field, value] = [declared.get(name), fields[name]];
     if (value === undefined && field?.location !== "path") continue;
