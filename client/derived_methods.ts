@@ -7,7 +7,7 @@ import type { LeasesToRevokeOnClose } from "./lease/leases_to_revoke.ts";
 import { Registration } from "./lease/registration.ts";
 import type { Requester } from "./request/requester.ts";
 import type { Limiter } from "./time/limiter.ts";
-import { Updater } from "./updater.ts";
+import { update } from "./updater.ts";
 import type { LifecycleContext } from "./watch/lifecycle.ts";
 import { iterateRangeEntries } from "./watch/listing.ts";
 import { Mirror } from "./watch/mirror.ts";
@@ -35,9 +35,9 @@ export function withDerivedMethods<
   Store extends Pick<Namespace, "get" | "put" | "delete" | "listPage">,
 >(store: Store, parts: ClientParts & { readonly prefix: string }): Store & DerivedMethods {
   const { requester, leases, places, updateLimiters, watching, prefix } = parts;
-  const updater = new Updater({ ...watching, store, prefix }, updateLimiters);
+  const updating = { ...watching, store, prefix, limiters: updateLimiters };
   const kv: Store & DerivedMethods = Object.assign<Store, DerivedMethods>(store, {
-    update: (key, change, options = {}) => updater.update(key, change, options),
+    update: (key, change, options = {}) => update(updating, key, { change, options }),
     list: (options = {}) =>
       iterateRangeEntries({ listPage: (page) => kv.listPage(page), timing: watching }, options),
     watch: (options = {}) => watch(watching, options, (asked) => requester.holdWrites(asked)),

@@ -25,9 +25,14 @@ interface UpdaterContext {
   readonly timeoutMs: number;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
+  /** For each key that is being updated, with its prefix, the limiter that serializes its updates. */
+  readonly limiters: Map<string, Limiter>;
 }
 
-type UpdateCallback<T> = (found: StoredEntry | null) => Storable<T> | Promise<Storable<T>>;
+interface Update<T> {
+  readonly change: (found: StoredEntry | null) => Storable<T> | Promise<Storable<T>>;
+  readonly options: PutOptions;
+}
 
 /**
  * The longest time for which an update blocks this client's other updates of the same key. The
@@ -52,73 +57,62 @@ const PAUSE_TO_SLOWEST_TRY_RATIO_MAX = 6;
 const PAUSE_SHARE_OF_TIME_LEFT_MAX = 0.6;
 
 /**
- * Runs the read-modify-write loops of {@linkcode Kv.update} for one client. Updates of the same key
+ * Runs the read-modify-write loop of {@linkcode Kv.update}. One client's updates of the same key
  * take turns of up to `SAME_KEY_BLOCKING_MS_MAX`, since only one of several concurrent ones could
  * succeed.
  */
-export class Updater {
-  readonly #context: UpdaterContext;
-  /**
-   * For each key that is being updated, the limiter that serializes its updates. Keys include the
-   * prefix, since a client shares these with its namespaces.
-   */
-  readonly #limiters: Map<string, Limiter>;
-
-  constructor(context: UpdaterContext, limiters: Map<string, Limiter>) {
-    this.#context = context;
-    this.#limiters = limiters;
+export async function update<T>(
+  context: UpdaterContext,
+  key: string,
+  { change, options }: Update<T>,
+): Promise<PutAnswer> {
+  checkOptionNames(options, UPDATE_OPTIONS);
+  const { timers, closed, waitReason, prefix, limiters } = context;
+  const fullKey = prefix + key;
+  const timeoutMs = timeoutMsOf(options, context.timeoutMs);
+  const limiter = limiters.get(fullKey) ??
+    new Limiter({ timers, waitReason, slots: 1, holdMsMax: SAME_KEY_BLOCKING_MS_MAX });
+  if (sharesWorkBetweenRequests()) limiters.set(fullKey, limiter);
+  try {
+    return await limiter.run({ timeoutMs, signal: options.signal }, async (leftMs) => {
+      const scope = new RequestScope(timers, leftMs, [closed, options.signal]);
+      return await repeat(context, scope, { key, change, options }).finally(() => scope.dispose());
+    });
+  } finally {
+    if (limiters.get(fullKey)?.isIdle) limiters.delete(fullKey);
   }
+}
 
-  /** Implements {@linkcode Kv.update}. */
-  async update<T>(key: string, change: UpdateCallback<T>, options: PutOptions): Promise<PutAnswer> {
-    checkOptionNames(options, UPDATE_OPTIONS);
-    const { timers, closed, waitReason, prefix } = this.#context;
-    const fullKey = prefix + key;
-    const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
-    const limiter = this.#limiters.get(fullKey) ??
-      new Limiter({ timers, waitReason, slots: 1, holdMsMax: SAME_KEY_BLOCKING_MS_MAX });
-    if (sharesWorkBetweenRequests()) this.#limiters.set(fullKey, limiter);
+async function repeat<T>(
+  { store, random }: UpdaterContext,
+  scope: RequestScope,
+  { key, change, options }: Update<T> & { readonly key: string },
+): Promise<PutAnswer> {
+  const limited = { ...options, timeoutMs: scope.timeoutMs };
+  const { ttl, lease, ...reading } = limited;
+  const keepsExpiry = ttl === undefined && lease === undefined;
+  let slowestMs = 0;
+  for (let conflicts = 1;; conflicts++) {
+    const startMs = scope.elapsedMs;
+    const found = await store.get(key, reading);
+    const readMs = scope.elapsedMs - startMs;
+    const expiry = keepsExpiry && found?.lease !== undefined ? { lease: found.lease } : {};
+    const value = await change(found);
+    const sentMs = scope.elapsedMs;
     try {
-      return await limiter.run({ timeoutMs, signal: options.signal }, async (leftMs) => {
-        const scope = new RequestScope(timers, leftMs, [closed, options.signal]);
-        return await this.#repeat(scope, { key, change, options }).finally(() => scope.dispose());
-      });
-    } finally {
-      if (this.#limiters.get(fullKey)?.isIdle) this.#limiters.delete(fullKey);
-    }
-  }
-
-  async #repeat<T>(
-    scope: RequestScope,
-    { key, change, options }: { key: string; change: UpdateCallback<T>; options: PutOptions },
-  ): Promise<PutAnswer> {
-    const { store, random } = this.#context;
-    const limited = { ...options, timeoutMs: scope.timeoutMs };
-    const { ttl, lease, ...reading } = limited;
-    const keepsExpiry = ttl === undefined && lease === undefined;
-    let slowestMs = 0;
-    for (let conflicts = 1;; conflicts++) {
-      const startMs = scope.elapsedMs;
-      const found = await store.get(key, reading);
-      const readMs = scope.elapsedMs - startMs;
-      const expiry = keepsExpiry && found?.lease !== undefined ? { lease: found.lease } : {};
-      const value = await change(found);
-      const sentMs = scope.elapsedMs;
-      try {
-        return await store.put<T>(key, value, { ...limited, ...expiry, ifUnchanged: found });
-      } catch (error) {
-        const isOvertaken = error instanceof KvError && error.code === "precondition_failed";
-        slowestMs = Math.max(slowestMs, readMs + scope.elapsedMs - sentMs);
-        const leftMs = Math.min(scope.remainingMs, TIMEOUT_MS_DEFAULT);
-        const contentionMs = Math.min(
-          PAUSE_TO_SLOWEST_TRY_RATIO_MAX * slowestMs,
-          PAUSE_SHARE_OF_TIME_LEFT_MAX * leftMs,
-        );
-        const usualMs = backoffMs(Math.min(conflicts, CONFLICT_BACKOFF_STEPS_MAX), 1);
-        const pauseMs = random() * Math.max(usualMs, contentionMs);
-        if (!isOvertaken || pauseMs >= scope.remainingMs) throw error;
-        await scope.sleep(pauseMs);
-      }
+      return await store.put<T>(key, value, { ...limited, ...expiry, ifUnchanged: found });
+    } catch (error) {
+      const isOvertaken = error instanceof KvError && error.code === "precondition_failed";
+      slowestMs = Math.max(slowestMs, readMs + scope.elapsedMs - sentMs);
+      const leftMs = Math.min(scope.remainingMs, TIMEOUT_MS_DEFAULT);
+      const contentionMs = Math.min(
+        PAUSE_TO_SLOWEST_TRY_RATIO_MAX * slowestMs,
+        PAUSE_SHARE_OF_TIME_LEFT_MAX * leftMs,
+      );
+      const usualMs = backoffMs(Math.min(conflicts, CONFLICT_BACKOFF_STEPS_MAX), 1);
+      const pauseMs = random() * Math.max(usualMs, contentionMs);
+      if (!isOvertaken || pauseMs >= scope.remainingMs) throw error;
+      await scope.sleep(pauseMs);
     }
   }
 }
