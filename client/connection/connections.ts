@@ -20,6 +20,7 @@ import type { Fetch } from "./http.ts";
 import { REFERENCED_SOCKET_IDLE_MS_MAX, SLOW_RESPONSE_THRESHOLD_MS } from "./limits.ts";
 import type { Link } from "./link.ts";
 import type { WatchOpener } from "./watch_stream.ts";
+import { RequestScope } from "../time/request_scope.ts";
 
 export type ConnectionsContext = Pick<
   ChannelContext,
@@ -97,13 +98,9 @@ export class Connections {
     this.#cancelTimeoutCheck?.();
     const closing = this.#channels.flatMap((channel) => channel.close());
     if (closing.length === 0) return;
-    let cancel = () => {};
     // A node that hangs never confirms the close, so the wait is limited.
-    const longEnough = new Promise<void>((resolve) =>
-      cancel = this.#timers.after(SLOW_RESPONSE_THRESHOLD_MS, resolve)
-    );
-    await Promise.race([Promise.all(closing), longEnough]);
-    cancel();
+    const scope = new RequestScope(this.#timers, Infinity, []);
+    await scope.waitFor(Promise.all(closing), SLOW_RESPONSE_THRESHOLD_MS);
   }
 
   async *#watch(...[endpoint, fields, signal]: Parameters<WatchOpener>): ReturnType<WatchOpener> {
