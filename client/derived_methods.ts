@@ -2,33 +2,18 @@
 
 import type { Namespace } from "./client.ts";
 import { Collection } from "./collection/collection.ts";
-import type { Leases } from "./lease/leases.ts";
-import type { LeasesToRevokeOnClose } from "./lease/leases_to_revoke.ts";
 import { Registration } from "./lease/registration.ts";
-import type { Requester } from "./request/requester.ts";
-import type { Limiter } from "./time/limiter.ts";
 import { update } from "./updater.ts";
-import type { LifecycleContext } from "./watch/lifecycle.ts";
 import { iterateRangeEntries } from "./watch/listing.ts";
 import { Mirror } from "./watch/mirror.ts";
 import { watch } from "./watch/watcher.ts";
+import type { ClientParts } from "./parts.ts";
 
 /** The methods that {@linkcode withDerivedMethods} adds. */
 export type DerivedMethods = Pick<
   Namespace,
   "update" | "list" | "watch" | "mirror" | "register" | "collection"
 >;
-
-/** The parts of a client that its namespaces, locks and derived methods share. */
-export interface ClientParts {
-  readonly requester: Requester;
-  readonly leases: Leases;
-  readonly places: LeasesToRevokeOnClose;
-  readonly updateLimiters: Map<string, Limiter>;
-  readonly watching: LifecycleContext;
-  /** Whether the client uses WebSockets. */
-  readonly hasSockets: boolean;
-}
 
 /** Adds the derived methods to a client, or to a namespace whose keys have the prefix `prefix`. */
 export function withDerivedMethods<

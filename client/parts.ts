@@ -13,6 +13,21 @@ import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import { createClientTransport } from "./runtime/transport.ts";
 import { systemTimers } from "./time/timers.ts";
 import { keepsTls, refuseClearText } from "./wire/endpoint_url.ts";
+import type { Leases } from "./lease/leases.ts";
+import type { LeasesToRevokeOnClose } from "./lease/leases_to_revoke.ts";
+import type { Limiter } from "./time/limiter.ts";
+import type { LifecycleContext } from "./watch/lifecycle.ts";
+
+/** The parts of a client that its namespaces, locks and derived methods share. */
+export interface ClientParts {
+  readonly requester: Requester;
+  readonly leases: Leases;
+  readonly places: LeasesToRevokeOnClose;
+  readonly updateLimiters: Map<string, Limiter>;
+  readonly watching: LifecycleContext;
+  /** Whether the client uses WebSockets. */
+  readonly hasSockets: boolean;
+}
 
 /** The components that every kind of client needs to reach a cluster, from {@linkcode createRequestStack}. */
 interface ClientRequestStack {

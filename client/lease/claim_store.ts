@@ -10,7 +10,7 @@ import { ClaimWatches } from "./claim_watches.ts";
 import type { Leases } from "./leases.ts";
 import type { LeasesToRevokeOnClose } from "./leases_to_revoke.ts";
 import type { EntriesAtRevision } from "../watch/watcher.ts";
-import type { ClientParts } from "../derived_methods.ts";
+import type { ClientParts } from "../parts.ts";
 
 /** What the locks and elections of one client share, and their requests on a queue. */
 export class ClaimStore {

@@ -19,7 +19,8 @@ import { NamespaceKeyTranslator } from "./translation.ts";
 import { checkOptionNames } from "../option_names.ts";
 import { COUNT_OPTIONS, INCREMENT_OPTIONS, LIST_PAGE_OPTIONS } from "../options.ts";
 import { NAMESPACE_SIGNATURES } from "../signatures.ts";
-import { type ClientParts, type DerivedMethods, withDerivedMethods } from "../derived_methods.ts";
+import type { ClientParts } from "../parts.ts";
+import { type DerivedMethods, withDerivedMethods } from "../derived_methods.ts";
 import type { ClaimStore } from "../lease/claim_store.ts";
 
 /** The parts of a client that its namespace views share. */

@@ -1,13 +1,12 @@
 // Chooses the size of a list's pages if the program has not. Large pages save round trips, but may
 // miss the timeout on a slow link.
 
-import type { Connections } from "../connection/connections.ts";
 import type { Kv, ListPage } from "../kv.ts";
 import { nullOnErrorCode } from "../kv_error.ts";
 import { PAGE_SIZE_MAX } from "../options.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
-import type { Timers } from "../time/timers.ts";
 import { rawValueOf } from "../wire/raw_json.ts";
+import type { LifecycleContext } from "./lifecycle.ts";
 
 /** The number of entries in a page if the request sets no limit. */
 const PAGE_SIZE_DEFAULT = 100;
@@ -28,11 +27,7 @@ const ENTRY_BYTES_MIN = 64;
  * What a list needs to size its pages: the client's clock, its request timeout, and when it last
  * received part of a large response.
  */
-export interface PageSizingContext {
-  readonly timers: Timers;
-  readonly timeoutMs: number;
-  readonly connections: Pick<Connections, "lastPartMs">;
-}
+export type PageSizingContext = Pick<LifecycleContext, "timers" | "timeoutMs" | "connections">;
 
 /**
  * Returns a function that reads the pages of one list, and adapts their size to the link. It

@@ -1,6 +1,7 @@
 // The start and the end of a mirror or a registration.
 
 import type { Outcome } from "@raftkv/core/api";
+import type { Connections } from "../connection/connections.ts";
 import { appendCause, type KvError, retryableError } from "../kv_error.ts";
 import {
   NO_LEADER_FAILURE,
@@ -10,11 +11,14 @@ import {
 import { type RequestOptions, TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { WatcherContext } from "./watcher.ts";
-import type { PageSizingContext } from "./growing_pages.ts";
 
 /** The parts of a client that mirrors and registrations use. */
 export interface LifecycleContext
-  extends WatcherContext, PageSizingContext, Pick<RetryErrorReporter, "report" | "warn"> {
+  extends WatcherContext, Pick<RetryErrorReporter, "report" | "warn"> {
+  /** The time limit of the client's requests. */
+  readonly timeoutMs: number;
+  /** Tells a list whether a large page is still arriving. */
+  readonly connections: Pick<Connections, "lastPartMs">;
   /** Returns the reason why requests are being retried. */
   readonly waitReason: () => Error | undefined;
 }
