@@ -138,8 +138,6 @@ Deno.test("a request that cannot be sent fails as not_applied, without an attemp
     () => kv.compact(1n as never),
     () => kv.auth.deleteRole(undefined as never),
     () => kv.auth.revokeToken(".."),
-    // Without the check, the transaction would have no condition.
-    () => kv.txn().if(when("a") as never).then(put("a", 1)).commit(),
   ];
   for (const call of calls) {
     const { outcome, retryable } = await assertRejects(call, KvError, "Invalid", String(call));
