@@ -155,8 +155,7 @@ export class AtomicBuilder implements AtomicOperation {
     // The caller gets this error when the write's turn comes.
     whole.catch(() => {});
     if (draft.ids.length > 0) return writeWithIdChanges(connection, draft, whole);
-    const missingBytes = hasBlob ? KV_LIMITS.valueBytes : 0;
-    return connection.write({ ...draft, missingBytes, complete: () => whole });
+    return connection.write({ ...draft, complete: () => whole });
   }
 
   /** @param values Those of the changes, and then those of the messages. */

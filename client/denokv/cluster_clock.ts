@@ -2,6 +2,7 @@
 // clock neither rushes nor parks a message, nor ends a key early.
 
 import type { Timers } from "@raftkv/client";
+import { wallClockMsOf } from "@raftkv/client/runtime";
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 
 /** The two local clocks at one moment. */
@@ -33,7 +34,7 @@ export class ClusterClock {
 
   /** Returns milliseconds since 1970. A small correction never takes it back, so messages keep their order. */
   dateMs(): number {
-    const dateMs = Math.floor(this.#localMs() + this.#offsetMs);
+    const dateMs = Math.floor(wallClockMsOf(this.#timers) + this.#offsetMs);
     const isSmallStepBack = dateMs < this.#lastMs && this.#lastMs - dateMs <= CLOCK_SKEW_MS_MAX;
     return this.#lastMs = isSmallStepBack ? this.#lastMs : dateMs;
   }
@@ -51,7 +52,7 @@ export class ClusterClock {
 
   /** Reads the local clocks. */
   reading(): ClockReading {
-    return { monotonicMs: this.#timers.nowMs(), localMs: this.#localMs() };
+    return { monotonicMs: this.#timers.nowMs(), localMs: wallClockMsOf(this.#timers) };
   }
 
   /** Takes the date of a response, which the node has read at some moment since the request was sent. */
@@ -64,10 +65,6 @@ export class ClusterClock {
     const leastMs = dateMs - now.localMs;
     const greatestMs = leastMs + Math.ceil(now.monotonicMs - sent.monotonicMs) + 1;
     this.#offsetMs = Math.min(Math.max(this.#offsetMs, leastMs), greatestMs);
-  }
-
-  #localMs(): number {
-    return this.#timers.dateMs?.() ?? Date.now();
   }
 }
 

@@ -51,8 +51,6 @@ interface UnfinishedWrite {
   readonly checks: readonly Check[];
   /** Its mutations, whose times may be wrong and whose values may be missing. */
   readonly mutations: readonly Mutation[];
-  /** The size to assume for the missing values. */
-  readonly missingBytes?: number;
   /** The keys of queues on which it must keep its order with other such writes. */
   readonly guardedKeys?: readonly string[];
   /** Returns the whole write. Its reads wait for no other call of the handle. */
@@ -237,8 +235,8 @@ export class Connection {
     { after, ...options }: WriteOptions,
   ): Promise<AtomicWriteOutput> {
     this.#closed.signal.throwIfAborted();
-    const { complete, mustRepeat, missingBytes }: Partial<UnfinishedWrite> = write;
-    const message = new WriteMessage(write, missingBytes);
+    const { complete, mustRepeat }: Partial<UnfinishedWrite> = write;
+    const message = new WriteMessage(write);
     const prepare = (complete || after) && (async () => {
       await after;
       // As another caller, these reads take turns with those of the program.

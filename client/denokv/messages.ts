@@ -45,8 +45,7 @@ export class WriteMessage {
   readonly fields: AtomicWrite;
   readonly length: number;
 
-  /** @param missingBytes The size to assume for values that the write still lacks. */
-  constructor(write: AtomicWrite, missingBytes = 0) {
+  constructor(write: AtomicWrite) {
     const items: readonly Mutation[] = [...write.checks ?? [], ...write.mutations ?? []];
     let [keyBytes, otherBytes] = [0, 0];
     for (const { key = "", value } of items) {
@@ -55,7 +54,7 @@ export class WriteMessage {
     }
     const fits = KEY_GROWTH_MAX * keyBytes + otherBytes <= JSON_WRITE_BYTES_MAX;
     this.fields = fits ? write : withoutJson(write);
-    this.length = keyBytes + otherBytes + missingBytes;
+    this.length = keyBytes + otherBytes;
   }
 
   encode(): Uint8Array {

@@ -105,12 +105,11 @@ export class KvConnectClient implements AsyncDisposable {
    * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
    */
   constructor(options: ConnectOptions<TokenSource>) {
-    const { discover = true } = options;
     const needsFetch = options.webSocket === undefined
       ? createInterceptionCheck(options.tls)
       : undefined;
     const { context, connections: { send }, requester, fetch, release } = createRequestStack(
-      { ...options, discover: Boolean(discover) },
+      options,
       { closed: this.#closing.signal, attemptStepMs: HEDGE_DELAY_MS_MAX, needsFetch },
     );
     const { timers, random, endpoints, discovery, timeoutMs, token } = context;

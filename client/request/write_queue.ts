@@ -7,8 +7,8 @@
 //
 // 1. It has taken the same link. A node starts the writes of a link in their order, so nothing is needed.
 // 2. It is under way otherwise. The write names its sequence number, and the node puts the two in order.
-// 3. It has no number that could be named, as when it still reads a `Blob`. The write waits for it, and
-//    meanwhile gives up its room, so that the writes of other keys go on.
+// 3. It is not under way, as when it still reads a `Blob`, or it has named a write that has failed since.
+//    The write waits for it, and meanwhile gives up its room, so that the writes of other keys go on.
 
 import { SessionIdleTracker } from "@raftkv/core/session-use";
 import type { Link } from "../connection/link.ts";
@@ -122,6 +122,7 @@ export class WriteQueue {
    */
   isBlocked(write: WriteRecord, { link, wake }: { link: Link | null; wake: () => void }): boolean {
     const blocker = this.#blockerOf(write, link);
+    write.isStalled &&= blocker !== undefined;
     if (blocker === undefined) return false;
     // Only a write that is held back for its keys may be overtaken by those of other keys.
     if (blocker.link !== undefined && write.link === undefined) write.settle(null);
@@ -148,32 +149,37 @@ export class WriteQueue {
     }
   }
 
-  /** Notes that a write has succeeded. */
+  /** Notes that a write has succeeded, and gives its room to the next. */
   onSuccess(write: WriteRecord): void {
+    const { isPatient, isUrgent } = write.queueing;
     this.#use.confirm();
-    if (!write.queueing.isPatient) return;
-    const nowMs = this.#context.timers.nowMs();
-    write.extend(nowMs);
-    if (!write.queueing.isUrgent) this.#successMs = nowMs;
+    if (isPatient) write.startedMs = this.#context.timers.nowMs();
+    if (isPatient && !isUrgent) this.#successMs = write.startedMs;
+    this.leaveRoom(write);
   }
 
   /** Takes away the room and the sequence number of a write. It keeps its place in the order. */
   leaveRoom(write: WriteRecord): void {
     const { session } = write;
-    if (session !== null) {
-      if (!session.pending.delete(write.sequence)) session.reserved--;
-      session.length -= write.length;
-    }
+    if (session === null) return this.advance();
+    if (!session.pending.delete(write.sequence)) session.reserved--;
+    session.length -= write.length;
     write.session = null;
     write.sequence = 0;
     this.advance();
   }
 
-  /** Removes a write that has ended. */
+  /** Removes a write that has ended. If it still has a number, it has failed, and may never arrive. */
   delete(write: WriteRecord): void {
+    const { place, session, sequence } = write;
+    for (let node = sequence > 0 ? place!.next : undefined; node; node = node.next) {
+      if (node.item.session === session && node.item.after?.has(sequence)) {
+        node.item.isStalled = true;
+      }
+    }
     this.size--;
     this.#leaveQueue(write);
-    if (write.place !== undefined) this.#admitted.delete(write.place);
+    if (place !== undefined) this.#admitted.delete(place);
     if (write.uses !== undefined) this.#keys.delete(write.uses);
     write.settle(null);
     this.leaveRoom(write);
@@ -220,8 +226,9 @@ export class WriteQueue {
     const mayName = this.#context.mayNameEarlier();
     for (const earlier of this.#keys.conflictsBefore(write.uses!)) {
       if (link !== null && earlier.link === link) continue;
-      const { sequence, session, queueing: { mustRepeat } } = earlier;
-      if (!mayName || sequence === 0 || session !== write.session || mustRepeat) return earlier;
+      const { sequence, session, isStalled, queueing: { mustRepeat } } = earlier;
+      const isUnderWay = sequence > 0 && session === write.session && !isStalled && !mustRepeat;
+      if (!mayName || !isUnderWay) return earlier;
       (write.after ??= new Set()).add(sequence);
     }
   }

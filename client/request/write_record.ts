@@ -36,6 +36,8 @@ export class WriteRecord extends CallRecord {
   sequence = 0;
   /** The sequence numbers of the earlier writes that the node must propose first. */
   after: Set<number> | undefined;
+  /** Whether one of those has failed since, so that the node may refuse the present attempt. */
+  isStalled = false;
   /** The link that keeps the write in order; null if none does, and undefined before its first turn. */
   link: Link | null | undefined;
   /** The time after which it no longer waits for what is only desirable, such as a new watch. */

@@ -6,7 +6,7 @@
 
 export type { DnsLookupTracker } from "../connection/lookups.ts";
 export { withPlainTextCheck } from "../connection/plain_text_check.ts";
-export { systemTimers } from "../time/timers.ts";
+export { systemTimers, wallClockMsOf } from "../time/timers.ts";
 export { keepsTls, refuseClearText } from "../wire/endpoint_url.ts";
 export { withCaRenewal } from "./ca_renewal.ts";
 export { unrefRuntimeTimer } from "./idle_sockets.ts";

@@ -25,10 +25,8 @@ interface WaitOptions {
 
 /** Returns the error of a call whose time has ended before it could be sent. */
 export function earlierCallsTimeoutError(timeoutMs: number, cause: Error | undefined): KvError {
-  const error = retryableError(
-    "timeout",
-    `Gave up after ${Math.round(timeoutMs)} ms: Earlier requests are still waiting for responses`,
-  );
+  const why = "Earlier requests are still waiting for responses";
+  const error = retryableError("timeout", `Gave up after ${Math.round(timeoutMs)} ms: ${why}`);
   return appendCause(error, cause);
 }
 

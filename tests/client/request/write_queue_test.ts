@@ -266,6 +266,19 @@ Deno.test("a write waits for the end of an earlier one that it cannot name", asy
   }
 });
 
+Deno.test("a write does not follow one that has named a failed write, until that one is sent again", async () => {
+  const stage = new Stage();
+  const [failed, stalled] = await stage.fill(2, keyed("a")) as [WriteRecord, WriteRecord];
+  stage.queue.delete(failed);
+  let key: string | undefined;
+  const next = stage.take(keyed("a")).then((write) => key = write.idempotencyKey);
+  await stage.time.pass(500);
+  assertEquals(key, undefined);
+  assertEquals(stage.queue.isBlocked(stalled, { link: null, wake() {} }), false);
+  stalled.settle(null);
+  assertEquals(await stage.time.run(next), "s1/3;after=2");
+});
+
 Deno.test("any number of writes that wait for one key hold back no other key", async () => {
   const stage = Object.assign(new Stage(), { mayNameEarlier: false });
   for (let count = 0; count < 3_000; count++) stage.take(keyed("a")).catch(() => {});

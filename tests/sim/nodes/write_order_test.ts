@@ -5,7 +5,7 @@ import { connect } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { heavy } from "../../support/heavy.ts";
-import { withThreeNodes } from "./three_nodes.ts";
+import { withMachines, withThreeNodes } from "./three_nodes.ts";
 
 const ROUND_TRIP_MS = 20;
 
@@ -181,3 +181,30 @@ Deno.test(
       assertLess(site.world.nowMs - startMs, 2_100);
     }),
 );
+
+for (const transport of ["HTTP", "WebSocket"] as const) {
+  Deno.test(
+    `over ${transport}, a busy key recovers at once from an outage in which its writes have timed out`,
+    heavy,
+    () =>
+      withMachines(async (site, storm) => {
+        await storm.setUp();
+        await site.world.until(() => site.isSetUp && site.leader !== null);
+        const { url, run } = site.leader!;
+        const program = { ...storm.operator.programFor([url]), timeoutMs: 4_000 };
+        const kv = connect(connectOptionsOf(program, transport));
+        await kv.put("hot", -1);
+        run!.process.pause(true);
+        void site.world.sleep(6_000).then(() => run!.process.pause(false));
+        const backMs = site.world.nowMs + 6_000;
+        const late = [];
+        for (let at = 0; site.world.nowMs < backMs + 5_000; at++) {
+          const startMs = site.world.nowMs;
+          const tookMs = kv.put("hot", at).then(() => site.world.nowMs - startMs, () => Infinity);
+          if (startMs > backMs + 3_000) late.push(tookMs);
+          await site.world.sleep(20);
+        }
+        assertLess(Math.max(...await Promise.all(late)), 500);
+      }, { latencyMs: 50, joiners: 0 }),
+  );
+}
