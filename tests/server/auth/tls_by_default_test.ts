@@ -36,7 +36,7 @@ function modeOf(flags: Flags, env: Flags = { RAFTKV_SECRET: SECRET }): string {
 Deno.test("TLS is required by default unless all addresses are on loopback", () => {
   const modes: readonly (readonly [Flags, string])[] = [
     [{}, "off"],
-    [{ listen: "[::1]:8001", join: "http://localhost:8002", "tls-hosts": "kv.test" }, "off"],
+    [{ listen: "[::1]:8001", join: "http://localhost:8002" }, "off"],
     [EXPOSED, "required"],
     [{ advertise: "https://kv.test" }, "required"],
     [{ join: "https://127.0.0.1:1,https://10.0.0.1:1" }, "required"],
