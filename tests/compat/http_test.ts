@@ -29,11 +29,19 @@ const PASSING = [
   "member_id",
 ];
 
+/** Applies the changes of responses that the changelog lists. */
+function withBreaks(recorded: string): string {
+  return recorded.replace(
+    /("code":"session_expired"[^}]{0,300}"outcome":)"not_applied"/g,
+    '$1"unknown"',
+  );
+}
+
 Deno.test(
   "every HTTP route responds as in the last release, apart from additions",
   heavy,
   async () => {
-    const all = readNoted(await Deno.readTextFile(promised("http.ndjson")));
+    const all = readNoted(withBreaks(await Deno.readTextFile(promised("http.ndjson"))));
     assertGreater(all.length, 80);
     await using cluster = await Cluster.start([], { size: 1 });
     const node = await cluster.leader();

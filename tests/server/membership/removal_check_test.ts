@@ -9,7 +9,7 @@ import { ManualClock } from "../../support/host.ts";
 import { FLAG_NAMES } from "../../../server/config/setting_names.ts";
 
 const PAUSE_MS = 100;
-const MEMBERS = ["n1", "n2"].map((id) => ({ id: id as NodeId, url: `http://${id}.invalid` }));
+const MEMBERS = ["n1", "n2"].map((id) => ({ id: id as NodeId, url: `https://${id}.invalid` }));
 const LIST = {
   clusterId: "c",
   leaderId: "n2",
