@@ -116,9 +116,11 @@ async function comeBack(left: string, others: readonly string[]): Promise<void> 
 /** Restores a file. A node that waits is healthy. The old files then go. */
 async function restore(): Promise<void> {
   const [save, copyIn, removeOld] = readBlocks("docs/containers.md", "Files in a container")[0]!
-    .split("docker compose exec -T n1 ").slice(1);
-  const follow = (line: string) =>
-    shell(`${nodes.get("n1")!.execPrefix.map((word) => `'${word}'`).join(" ")} ${line}`, volumes);
+    .split(/^(?=\(umask|docker compose)/m);
+  const follow = (line: string) => {
+    const exec = nodes.get("n1")!.execPrefix.map((word) => `'${word}'`).join(" ");
+    return shell(line.replace("docker compose exec -T n1", () => exec), volumes);
+  };
   await follow(save!);
   await follow(copyIn!);
   await clientOf("n1").put("name", "a mistake");

@@ -175,8 +175,15 @@ Deno.test(
   },
 );
 
-/** Errors that a single node never returns; tests/server/service/consistent_reads_test.ts covers them. */
-const OF_OTHER_TESTS: readonly FailureCode[] = ["too_stale", "revision_not_reached"];
+/**
+ * Errors that this test's service never returns. tests/server/service/consistent_reads_test.ts and
+ * tests/server/node/session_writes_test.ts cover them.
+ */
+const OF_OTHER_TESTS: readonly FailureCode[] = [
+  "too_stale",
+  "revision_not_reached",
+  "earlier_write_missing",
+];
 
 function nameOf({ method, path }: Route): string {
   return `${method.toUpperCase()} ${path}`;
