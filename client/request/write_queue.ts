@@ -110,10 +110,14 @@ export class WriteQueue {
     write.throwIfAborted();
     if (write.remainingMs <= 0) throw this.#context.timeoutErrorOf(write);
     if (write.session === null) return this.#awaitRoom(write);
-    if (!this.isBlocked(write, { link, wake: () => write.wake() })) return undefined;
-    this.leaveRoom(write);
-    // A patient write needs no timer: the earlier one times out first, unless it makes progress.
-    return write.queueing.isPatient ? write.wait(Infinity) : this.#sleep(write);
+    if (this.isBlocked(write, { link, wake: () => write.wake() })) {
+      this.leaveRoom(write);
+      // A patient write needs no timer: the earlier one times out first, unless it makes progress.
+      return write.queueing.isPatient ? write.wait(Infinity) : this.#sleep(write);
+    }
+    // With so little time it would probably fail at the node, and stall all writes that name it.
+    const isTooLate = write.after !== undefined && write.remainingMs < write.timeoutMs / 10;
+    if (isTooLate) throw this.#context.timeoutErrorOf(write);
   }
 
   /**
@@ -228,7 +232,8 @@ export class WriteQueue {
       if (link !== null && earlier.link === link) continue;
       const { sequence, session, isStalled, queueing: { mustRepeat } } = earlier;
       const isUnderWay = sequence > 0 && session === write.session && !isStalled && !mustRepeat;
-      if (!mayName || !isUnderWay) return earlier;
+      // One busy key leaves half of the window to the others.
+      if (!mayName || !isUnderWay || write.after?.size === SESSION_WINDOW / 2) return earlier;
       (write.after ??= new Set()).add(sequence);
     }
   }

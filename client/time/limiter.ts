@@ -58,7 +58,7 @@ export class Limiter {
    * @throws The signal's reason
    */
   async run<T>(wait: WaitOptions, work: (timeoutMs: number) => Promise<T>): Promise<T> {
-    const { timers, slots, holdMsMax = Infinity } = this.#options;
+    const { timers, slots, holdMsMax = Infinity, waitReason } = this.#options;
     const isFull = this.#running >= slots;
     if (!isFull) this.#running++;
     const timeoutMs = isFull ? await this.#waitForSlot(wait) : wait.timeoutMs;
@@ -69,7 +69,7 @@ export class Limiter {
     };
     const cancel = timers.after(holdMsMax, leave);
     try {
-      if (isFull && timeoutMs <= 0) throw this.#timeoutError(wait.timeoutMs);
+      if (isFull && timeoutMs <= 0) throw earlierCallsTimeoutError(wait.timeoutMs, waitReason?.());
       const result = await work(timeoutMs);
       this.#successMs = timers.nowMs();
       return result;
@@ -81,7 +81,7 @@ export class Limiter {
 
   #waitForSlot({ timeoutMs, signal, caller }: WaitOptions): Promise<number> {
     signal?.throwIfAborted();
-    const { timers } = this.#options;
+    const { timers, waitReason } = this.#options;
     const arrivalMs = timers.nowMs();
     const leftMs = () => Math.max(arrivalMs, this.#successMs) + timeoutMs - timers.nowMs();
     return new Promise((resolve, reject) => {
@@ -93,7 +93,7 @@ export class Limiter {
       };
       const check = () => {
         if (leftMs() > 0) cancel = timers.after(leftMs(), check);
-        else end(() => reject(this.#timeoutError(timeoutMs)));
+        else end(() => reject(earlierCallsTimeoutError(timeoutMs, waitReason?.())));
       };
       const admit = () => end(() => resolve(Math.ceil(leftMs())));
       const place = this.#waiting.add(admit, caller);
@@ -106,9 +106,5 @@ export class Limiter {
     const { first } = this.#waiting;
     if (first === undefined) this.#running--;
     else first();
-  }
-
-  #timeoutError(timeoutMs: number): KvError {
-    return earlierCallsTimeoutError(timeoutMs, this.#options.waitReason?.());
   }
 }

@@ -60,7 +60,7 @@ interface SessionOrderOptions {
 }
 
 /** The longest wait for the next missing write. A quarter of the timeout is the limit if that is less. */
-const EARLIER_WRITE_WAIT_MS_MAX = 1_000;
+const EARLIER_WRITE_WAIT_MS_MAX = 250;
 /** The most writes of a session that wait: a client's whole window, and a hedged copy of it. */
 const WAITING_WRITES_MAX = 128;
 

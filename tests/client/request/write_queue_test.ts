@@ -279,6 +279,16 @@ Deno.test("a write does not follow one that has named a failed write, until that
   assertEquals(await stage.time.run(next), "s1/3;after=2");
 });
 
+Deno.test("a write that has waited for nine tenths of its time is not sent behind another", async () => {
+  const stage = new Stage();
+  const running = await stage.fill();
+  const [first, second] = [1, 2].map(() => stage.take({ ...keyed("a"), timeoutMs: 1_000 }));
+  const gaveUp = stage.timeoutOf(second!);
+  await stage.time.pass(950);
+  for (const write of running) stage.queue.delete(write);
+  assertEquals([(await first!).idempotencyKey, await gaveUp], ["s1/65", 1_050]);
+});
+
 Deno.test("any number of writes that wait for one key hold back no other key", async () => {
   const stage = Object.assign(new Stage(), { mayNameEarlier: false });
   for (let count = 0; count < 3_000; count++) stage.take(keyed("a")).catch(() => {});

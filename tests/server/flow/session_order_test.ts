@@ -43,9 +43,9 @@ Deno.test("writes that arrive in the wrong order start in the right one, without
   subject.add(2, { after: [1] });
   subject.add(1, { session: 8 });
   assertEquals(await subject.take(), ["1 has 10000"]);
-  subject.clock.advance(300);
+  subject.clock.advance(200);
   subject.add(1);
-  assertEquals(await subject.take(), ["1 has 10000", "2 has 9700", "3 has 9700"]);
+  assertEquals(await subject.take(), ["1 has 10000", "2 has 9800", "3 has 9800"]);
   assertEquals([1, 2, 3].map((each) => subject.turns.get(each)!.followsId), [undefined, 101, 101]);
   assertEquals(subject.clock.timerCount, 0);
 });
@@ -68,20 +68,20 @@ Deno.test("a write follows those that other nodes have proposed, as long as they
   subject.add(4, { after: [1, 2, 3] });
   for (const sequence of [1, 2, 3]) {
     assertEquals(await subject.take(), []);
-    subject.clock.advance(900);
+    subject.clock.advance(200);
     subject.applied.add(sequence);
     subject.order.advance();
   }
-  assertEquals(await subject.take(), ["4 has 7300"]);
+  assertEquals(await subject.take(), ["4 has 9400"]);
 });
 
-Deno.test("a write whose earlier one never comes is refused after a second, or in time for a retry", async () => {
+Deno.test("a write whose earlier one never comes is refused after 250 ms, or in time for a retry", async () => {
   const subject = new Subject();
   subject.add(2, { after: [1] });
   subject.add(3, { after: [1], timeoutMs: 400 });
   subject.clock.advance(100);
   assertEquals(await subject.take(), ["3 earlier_write_missing"]);
-  subject.clock.advance(900);
+  subject.clock.advance(150);
   assertEquals(await subject.take(), ["2 earlier_write_missing"]);
   subject.add(1);
   assertEquals(await subject.take(), ["1 has 10000"]);

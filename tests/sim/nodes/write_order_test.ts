@@ -4,6 +4,7 @@ import { assertEquals, assertLess, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
+import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { heavy } from "../../support/heavy.ts";
 import { withMachines, withThreeNodes } from "./three_nodes.ts";
 
@@ -51,7 +52,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
 }
 
 Deno.test(
-  "a burst on one key over HTTP takes no longer than one on different keys",
+  "a burst on one key over HTTP takes less than twice as long as one on different keys",
   heavy,
   () =>
     withThreeNodes(async (site, { operator }) => {
@@ -70,7 +71,7 @@ Deno.test(
           return site.world.nowMs - startMs;
         };
         const differentMs = await timeOf((at) => `${at}`);
-        assertLess(await timeOf(() => "hot"), differentMs + ROUND_TRIP_MS);
+        assertLess(await timeOf(() => "hot"), 2 * differentMs);
       }
       assertEquals([(await kv.get("hot"))!.value, (await database.get(["hot"])).value], [149, 149]);
     }, { latencyMs: ROUND_TRIP_MS / 2 }),
@@ -114,7 +115,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a write that never arrives delays the next one to its key by little more than a second",
+  "a write that never arrives delays the next one to its key only briefly",
   heavy,
   () =>
     withThreeNodes(async (site, { operator }) => {
@@ -133,7 +134,7 @@ Deno.test(
         assertRejects(() => kv.put("hot", "lost", { timeoutMs: 100 })),
         kv.put("hot", "last"),
       ]);
-      assertLess(site.world.nowMs - startMs, 1_200);
+      assertLess(site.world.nowMs - startMs, 500);
       assertEquals((await kv.get("hot"))!.value, "last");
     }),
 );
@@ -196,15 +197,43 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
         await kv.put("hot", -1);
         run!.process.pause(true);
         void site.world.sleep(6_000).then(() => run!.process.pause(false));
-        const backMs = site.world.nowMs + 6_000;
-        const late = [];
-        for (let at = 0; site.world.nowMs < backMs + 5_000; at++) {
-          const startMs = site.world.nowMs;
-          const tookMs = kv.put("hot", at).then(() => site.world.nowMs - startMs, () => Infinity);
-          if (startMs > backMs + 3_000) late.push(tookMs);
-          await site.world.sleep(20);
-        }
-        assertLess(Math.max(...await Promise.all(late)), 500);
+        const times = { fromMs: 9_000, toMs: 11_000 };
+        assertLess(await slowestOf(site, (at) => kv.put("hot", at), times), 500);
       }, { latencyMs: 50, joiners: 0 }),
   );
 }
+
+/** Writes every 20 ms for a time. Resolves to the longest time of those that start after `fromMs`. */
+async function slowestOf(
+  { world }: VirtualCluster,
+  write: (at: number) => Promise<unknown>,
+  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+): Promise<number> {
+  const timesMs = [];
+  for (let at = 0; 20 * at < toMs; at++) {
+    const startMs = world.nowMs;
+    const tookMs = write(at).then(() => world.nowMs - startMs, () => Infinity);
+    if (20 * at >= fromMs) timesMs.push(tookMs);
+    await world.sleep(20);
+  }
+  return Math.max(...await Promise.all(timesMs));
+}
+
+Deno.test(
+  "refused writes to a busy key build no backlog, and a backlog holds back no other key",
+  heavy,
+  () =>
+    withMachines(async (site, storm) => {
+      await storm.setUp();
+      await site.world.until(() => site.isSetUp && site.leader !== null);
+      const program = { ...storm.operator.programFor([site.leader!.url]), timeoutMs: 4_000 };
+      const kv = connect(connectOptionsOf(program));
+      await kv.put("hot", -1);
+      const write = (at: number) =>
+        at % 10 === 0 ? assertRejects(() => kv.put("hot", at, { ttl: -1 })) : kv.put("hot", at);
+      assertLess(await slowestOf(site, write, { fromMs: 0, toMs: 4_000 }), 1_500);
+      const burst = Promise.all(Array.from({ length: 300 }, (_, at) => kv.put("hot", at)));
+      assertLess(await slowestOf(site, () => kv.put("other", 1), { fromMs: 0, toMs: 20 }), 300);
+      await burst;
+    }, { latencyMs: 50, joiners: 0 }),
+);

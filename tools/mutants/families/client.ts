@@ -247,8 +247,8 @@ export const CLIENT: readonly Mutant[] = [
     row: "own 692",
     bug: "a write that waits for its key keeps its room",
     file: "client/request/write_queue.ts",
-    anchor: "    this.leaveRoom(write);\n    // A patient",
-    replacement: "    // A patient",
+    anchor: "this.leaveRoom(write);\n      // A patient",
+    replacement: "// A patient",
     killer: namedTest("sim/nodes/write_order_test.ts", "messages with one id outlast"),
   },
 ];
