@@ -31,8 +31,6 @@ import { SharedClient } from "./shared_client.ts";
 const TLS_VARIABLES = { ca: "RAFTKV_CACERT", cert: "RAFTKV_CLIENT_CERT", key: "RAFTKV_CLIENT_KEY" };
 
 const readNonBlankEnv = (name: string) => Deno.env.get(name)?.trim() || undefined;
-const mistake = findMistakenVariable(variableNamesToCheck(Deno), (name) => Deno.env.get(name));
-if (mistake !== null) throw new TypeError(`${mistake.variable}: ${mistake.reason}`);
 const endpoints = readNonBlankEnv("RAFTKV_ENDPOINTS")?.split(",")
   .map((url) => url.trim().replace(/\/$/, "")).filter((url) => url !== "") ?? [];
 if (endpoints.length === 0) {
@@ -40,6 +38,8 @@ if (endpoints.length === 0) {
     "Cannot replace Deno.openKv: Set RAFTKV_ENDPOINTS, for example to http://localhost:8001",
   );
 }
+const mistake = findMistakenVariable(variableNamesToCheck(Deno), (name) => Deno.env.get(name));
+if (mistake !== null) throw new TypeError(`${mistake.variable}: ${mistake.reason}`);
 const defaultUrl = `${endpoints[0]}/deno/${Deno.env.get("RAFTKV_DATABASE")?.trim() ?? "default"}`;
 const builtInOpenKv: ((path: string) => Promise<unknown>) | undefined = Reflect.get(Deno, "openKv");
 /**
